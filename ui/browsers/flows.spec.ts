@@ -269,7 +269,7 @@ test("a lesson gets a task in the editor, and its solution is handed in", async 
   await tab.click("button", "Add a task…");
   await tab.enter("S4 is down");
   await tab.shows(/Now solve the task yourself/);
-  await tab.shows(/Fingerprint of the task/);
+  await tab.shows(/Time stands still/);
   await tab.send("crash S4");
   await tab.shows(/Your solution is now in the text/);
   await tab.shows(/Checked: your lesson plays to its end/);
@@ -277,10 +277,10 @@ test("a lesson gets a task in the editor, and its solution is handed in", async 
   await expect.poll(() => tab.text("textbox", "Link to the lesson")).toContain("#lesson=");
   await tab.open(`${await tab.text("textbox", "Link to the lesson")}/99`);
   await tab.find("button", "Edit the lesson");
-  await tab.shows(/Fingerprint of the task/);
+  await tab.shows(/Time stands still/);
   await tab.click("button", "crash S4");
   await tab.click("button", "Hand in…");
   await tab.open(await tab.text("textbox", "Link to your solution"));
-  await tab.shows(/This is the task of your draft/);
+  await tab.shows(/of your lesson “/);
   await tab.shows(/Solved with 1 command/);
 });

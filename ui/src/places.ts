@@ -18,12 +18,12 @@ const findPlace: FindPlace = async (route, signal) => {
     case "learn": {
       const part = await import("./view/learning/lessons/lessonActivity").catch(() => null);
       if (part && route.tool === "edit") return (await import("./view/learning/editor/editorActivity")).findEditor(route);
-      if (part && route.tool === "grade") return (await import("./view/learning/homework/gradingActivity")).findGrading(route);
+      if (part && route.tool === "grade") return (await import("./view/learning/grading/gradingActivity")).findGrading(route);
       if (part) return part.findLesson(route);
       return () => t("The lessons could not be loaded. {advice}", { advice: loadAdvice() });
     }
     case "solution":
-      return (await import("./view/learning/lessons/handInActivity")).findHandIn(route);
+      return (await import("./view/learning/grading/handInActivity")).findHandIn(route);
     case "live":
       if (isStaticSite) return () => t("This site cannot show a live cluster. For that, run “raftplay serve” on your own computer.");
       return { route, activity: (await import("./view/live/liveActivity")).savedCluster() };

@@ -3,12 +3,11 @@ import { randomBytes } from "node:crypto";
 import type { Locator, Page } from "@playwright/test";
 import { read, whileTimePasses } from "./clock";
 import { lessonLink } from "./lessonLink";
-import { expect, Playground, test, violations } from "./playground";
+import { drop, expect, Playground, test, violations } from "./playground";
 
 const phone = { viewport: { width: 390, height: 664 }, hasTouch: true };
 const source = (page: Page): Locator => page.getByRole("textbox", { name: "The lesson, in Markdown" });
 const card = (page: Page): Locator => page.getByRole("region", { name: "Lesson", exact: true });
-const fingerprintOn = async (page: Page): Promise<string> => page.getByText(/^\w{4}-\w{4}-\w{4}$/).innerText();
 const isChecked = (page: Page): Promise<void> => expect(page.getByText("Checked: your lesson plays to its end")).toBeVisible();
 
 const scene = "```scene\nrevision 2\nseed 68\nuntil S1 leads\n```";
@@ -33,7 +32,7 @@ test("a run becomes a lesson with a question and a task, and a student hands in 
   await page.getByRole("dialog").getByRole("button", { name: "no store leads" }).click();
   await playground.button("Add the task").click();
   await expect(page.getByText("Now solve the task yourself.")).toBeVisible();
-  const fingerprint = await fingerprintOn(page);
+  await expect(playground.button("wait")).toBeEnabled();
   await playground.order("crash S3");
   await expect(source(page)).toHaveValue(/check no store leads\n```\n\n```solution\ncrash S3\n```/);
   await isChecked(page);
@@ -57,7 +56,7 @@ test("a run becomes a lesson with a question and a task, and a student hands in 
   await student.button("Check my answers").tap();
   await expect(card(student.page)).toContainText("Your answer is right.");
   await student.page.goto(`${link}/99`);
-  expect(await fingerprintOn(student.page)).toBe(fingerprint);
+  await expect(student.button("crash S3")).toBeEnabled();
   await student.order("crash S2");
   await student.page.reload();
   await expect(student.button("Start the task again")).toBeVisible();
@@ -71,8 +70,7 @@ test("a run becomes a lesson with a question and a task, and a student hands in 
     await expect(page.getByRole("button", { name: /^S3 on the stage.*down/ })).toBeVisible();
   });
   await expect(page.getByRole("list", { name: "The student’s commands" }).getByRole("listitem")).toHaveText([/crash S2/, /crash S3/]);
-  expect(await fingerprintOn(page)).toBe(fingerprint);
-  await expect(page.getByText("This is the task of your draft “A new lesson”.")).toBeVisible();
+  await expect(page.getByText("Task 1 of your lesson “A new lesson”")).toBeVisible();
   expect(await violations(page)).toEqual([]);
 });
 
@@ -167,17 +165,45 @@ test("a challenge whose solution was shown is seen, and finished only when the r
   await playground.button("Hand in your earlier solution…").click();
   await page.goto(await page.getByLabel("Link to your solution").inputValue());
   await expect(page.getByText("Solved with 1 command.")).toBeVisible();
+  await expect(page.getByText("Task 1 of the built-in lesson “Two leaders”")).toBeVisible();
+  await page.goto("./#learn");
+  await expect(page.getByRole("button", { name: /^Continue: / })).toContainText("The leader crashes");
+});
+
+test("a lesson whose task was skipped is not finished, and continues at that task", async ({ page, playground }) => {
+  const steps = ["Crash S2.\n\n```\ncheck S2 is down\n```", "That is all."];
+  await page.route("**/05-tie.md", (route) => route.fulfill({ body: lessonWith(steps.join("\n\n---\n\n")) }));
+  const listed = page.getByRole("list", { name: "Elections" }).getByRole("button", { name: /A split vote/ });
+  const goOn = async (name: string): Promise<void> => {
+    await expect(playground.button(name)).toBeEnabled();
+    await read(page);
+    await playground.button(name).click();
+    await expect(playground.button("Next lesson")).toBeVisible();
+    await expect.poll(() => page.evaluate(() => localStorage.getItem("raftplay.lessons"))).toMatch(/"step":0|"at":null/);
+    await playground.button("All lessons").click();
+  };
+  await page.goto("./#learn/05-tie");
+  await goOn("Skip the task");
+  await expect(listed).toContainText("2 min");
+  await page.getByRole("button", { name: /^Continue: A split vote/ }).click();
+  await expect(playground.button("wait")).toBeEnabled();
+  await playground.order("crash S2");
+  await goOn("Next");
+  await expect(listed.getByLabel("Finished")).toBeVisible();
 });
 
 test("a task that follows another one keeps its start through a reload", async ({ page, playground }) => {
   const task = (store: string): string => `Crash ${store}.\n\n\`\`\`\ncheck ${store} is down\n\`\`\``;
-  await page.goto(`./${lessonLink(lessonWith(`${task("S2")}\n\n---\n\n${task("S3")}`))}`);
-  const first = await fingerprintOn(page);
+  await page.goto("./#learn");
+  await expect(page.getByRole("heading", { name: "Learn Raft" })).toBeVisible();
+  await drop(page, [{ name: "two.md", text: lessonWith(`${task("S2")}\n\n---\n\n${task("S3")}`) }]);
+  await expect(playground.button("wait")).toBeEnabled();
   await playground.order("crash S2");
   await expect(playground.button("Hand in…")).toBeVisible();
   await read(page);
   await playground.button("Next").click();
-  await expect.poll(() => fingerprintOn(page)).not.toBe(first);
+  await expect(card(page)).toContainText("Crash S3.");
+  await expect(playground.button("wait")).toBeEnabled();
   await page.reload();
   await expect(page.getByRole("button", { name: /^S2 on the stage.*down/ })).toBeVisible();
   await playground.order("crash S3");

@@ -1,5 +1,5 @@
 /** What teachers and students have made with a release opens whole: lessons, solutions, drafts and classes. See docs/compatibility.md. */
-import { lessonSource, load, releasesWith, taskFingerprint, test, type ClassRecord, type OwnLesson } from "./baseline/baseline";
+import { lessonSource, load, releasesWith, test, type ClassRecord, type OwnLesson } from "./baseline/baseline";
 import { writeStorage } from "./baseline/storage";
 import { answers, button, downloadVotes, notices } from "./classPages";
 import { whileTimePasses } from "./clock";
@@ -15,7 +15,7 @@ for (const release of releasesWith("own-lesson.json.gz")) {
     await playground.button("Check my answers").click();
     await expect(card).toContainText("Your answer is right.");
     await page.goto(`./${own.link}/99`);
-    await expect(taskFingerprint(page)).toHaveText(own.fingerprint);
+    await expect(playground.button("crash S3")).toBeEnabled();
     await playground.order("crash S3");
     await expect(card).toContainText("Solved with 1 command.");
     await playground.button("Edit the lesson").click();
@@ -23,12 +23,13 @@ for (const release of releasesWith("own-lesson.json.gz")) {
   });
 
   test(`a solution in a link of ${release} is judged with all its commands`, async ({ page }) => {
+    await writeStorage(page, own.teacher);
     await whileTimePasses(page, async () => {
       await page.goto(`./${own.solution}`);
       await expect(page.getByText("Solved with 2 commands.")).toBeVisible();
     });
     await expect(page.getByRole("list", { name: "The student’s commands" }).getByRole("listitem")).toHaveText([/crash S2/, /crash S3/]);
-    await expect(taskFingerprint(page)).toHaveText(own.fingerprint);
+    await expect(page.getByText("Task 1 of your lesson “A new lesson”")).toBeVisible();
   });
 
   test(`a student's tab of ${release} can still hand in its solution`, async ({ page, playground }) => {
@@ -36,7 +37,9 @@ for (const release of releasesWith("own-lesson.json.gz")) {
     await page.goto(`./${own.link}/99`);
     await playground.button("Hand in…").click();
     await page.goto(await page.getByLabel("Link to your solution").inputValue());
-    await expect(page.getByText("Solved with 2 commands.")).toBeVisible();
+    // This browser does not have the teacher's lesson.
+    await expect(page.getByRole("list", { name: "The student’s commands" }).getByRole("listitem")).toHaveText([/crash S2/, /crash S3/]);
+    await expect(page.getByText("Not judged.")).toBeVisible();
   });
 
   test(`a teacher's tab of ${release} keeps its drafts of lessons and of logs`, async ({ page, playground }) => {

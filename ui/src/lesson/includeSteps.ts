@@ -113,7 +113,10 @@ class Includer {
 
   /** What happens in some steps. If the cluster is not where they begin, it first goes there unseen. */
   #play({ steps, paths }: Source, first: number, last: number): Path {
-    const unseen = ({ scene, script }: Path): Path => ({ scene, script: script.map((line) => line.replace(/^(?=until\s|[\d.,]+\s*\p{L})/iu, "skip ")) });
+    const unseen = ({ scene, script }: Path): Path => ({
+      scene,
+      script: script.map((line) => line.replace(/^(?=until\s|[\d.,]+\s*\p{L})/iu, "skip ")),
+    });
     let played: Path = this.#path === paths[first - 1] ? { scene: [], script: [] } : unseen(paths[first - 1]);
     for (const step of steps.slice(first - 1, last)) {
       if (sceneOf(step).length > 0) played = { scene: sceneOf(step), script: [] };
@@ -167,7 +170,8 @@ export function includeSteps(lesson: LessonBlocks, report: Report, sources = new
     const count = source.steps.length;
     const last = named.last === Infinity ? count : named.last;
     if (first < 1 || first > last || last > count) throw new Error(t("{file} has the steps 1 to {count}", { file, count }));
-    if (includer.steps.length + last - first >= stepsMax) throw new Error(t("With these, the lesson has more than {count} steps", { count: stepsMax }));
+    if (includer.steps.length + last - first >= stepsMax)
+      throw new Error(t("With these, the lesson has more than {count} steps", { count: stepsMax }));
     references = { ...source.references, ...references };
     includer.include(source, first, last, own, block.line);
   };

@@ -31,9 +31,16 @@ export async function readLessonFile(file: Blob, name: string): Promise<string> 
  * Reads the first of some files that none of the others includes, and all that it includes: from these files, or else with `read`. The
  * file in the result needs no other, so a class can be given it.
  */
-export async function readLessonFiles(files: readonly File[], read: Parameters<typeof loadIncluded>[1]): Promise<{ file: File; text: string }> {
+export async function readLessonFiles(
+  files: readonly File[],
+  read: Parameters<typeof loadIncluded>[1],
+): Promise<{ file: File; text: string }> {
   const all = await Promise.all(
-    files.map(async (file) => ({ file, name: canonicalName(withoutExtension(file.name)), text: await readLessonFile(file, file.name).catch((error: Error) => error) })),
+    files.map(async (file) => ({
+      file,
+      name: canonicalName(withoutExtension(file.name)),
+      text: await readLessonFile(file, file.name).catch((error: Error) => error),
+    })),
   );
   const included = all.flatMap(({ text }) => (text instanceof Error ? [] : includedNames(text)));
   const { file, text } = all.find(({ name }) => !included.includes(name)) ?? all[0];

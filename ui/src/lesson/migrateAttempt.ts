@@ -38,7 +38,10 @@ export async function migrateAttempt(
 ): Promise<{ attempt: Attempt; migration: Migration } | null> {
   const done = run.actions.slice(0, run.actionsDone);
   const atStart = done.slice(0, start.actionsDone);
-  let first = stepsThatLeadTo(played.lesson, played.stepIndex).length > 0 ? countLessonsActions(atStart, ofLesson, played.mistakes.length) : atStart.length;
+  let first =
+    stepsThatLeadTo(played.lesson, played.stepIndex).length > 0
+      ? countLessonsActions(atStart, ofLesson, played.mistakes.length)
+      : atStart.length;
   // A scene that repeats another one has actions that are still to come. Only those go by time alone.
   while (done[first]?.byTime) first++;
   if (done.length - first > handInCommandsMax) return null;

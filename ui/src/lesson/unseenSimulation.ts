@@ -4,7 +4,11 @@ import { StateViewer } from "../source/stateViewer";
 import type { UnseenCluster } from "./checkLesson";
 
 /** Rejects if the simulation fails, or if the signal comes first. Either way, the worker has ended. options: see Simulation. */
-export async function withUnseenSimulation<T>(work: (cluster: UnseenCluster) => Promise<T>, signal: AbortSignal, options?: { readonly isHurried: boolean }): Promise<T> {
+export async function withUnseenSimulation<T>(
+  work: (cluster: UnseenCluster) => Promise<T>,
+  signal: AbortSignal,
+  options?: { readonly isHurried: boolean },
+): Promise<T> {
   signal.throwIfAborted();
   const viewer = new StateViewer();
   const simulation = new Simulation(viewer, options);

@@ -59,8 +59,6 @@ export interface OwnLesson {
   readonly teacher: Stored;
   /** #lesson=… */
   readonly link: string;
-  /** Of the task, which is the last step. */
-  readonly fingerprint: string;
   /** The tab in which the student has solved the task, with `crash S2` and `crash S3`. */
   readonly student: Stored;
   /** #solution=… */
@@ -188,4 +186,3 @@ export async function openHistory(page: Page, file: string): Promise<Locator> {
 }
 
 export const lessonSource = (page: Page): Locator => page.getByRole("textbox", { name: "The lesson, in Markdown" });
-export const taskFingerprint = (page: Page): Locator => page.getByText(/^\w{4}-\w{4}-\w{4}$/);

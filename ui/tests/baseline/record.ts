@@ -18,7 +18,6 @@ import {
   openFinding,
   openHistory,
   shareRun,
-  taskFingerprint,
   test,
   type Class,
   type ClassRecord,
@@ -389,7 +388,7 @@ test.describe(() => {
     await page.getByRole("dialog").getByRole("button", { name: "no store leads" }).click();
     await playground.button("Add the task").click();
     await expect(page.getByText("Now solve the task yourself.")).toBeVisible();
-    const fingerprint = await taskFingerprint(page).innerText();
+    await expect(playground.button("wait")).toBeEnabled();
     await playground.order("crash S3");
     await expect(lessonSource(page)).toHaveValue(/```solution\ncrash S3\n```/);
     await expect(page.getByText("Checked: your lesson plays to its end")).toBeVisible();
@@ -406,11 +405,11 @@ test.describe(() => {
 
     const reader = new Playground(await otherBrowser());
     await reader.page.goto(`./${link}/99`);
-    await expect(taskFingerprint(reader.page)).toHaveText(fingerprint);
+    await expect(reader.button("crash S3")).toBeEnabled();
     for (const command of ["crash S2", "crash S3"]) await reader.order(command);
     await reader.button("Hand in…").click();
     const solution = new URL(await reader.page.getByLabel("Link to your solution").inputValue()).hash;
     const student = await readStorage(reader.page);
-    save("own-lesson.json.gz", { text, otherDraft, givenLogs, teacher, link, fingerprint, student, solution } satisfies OwnLesson);
+    save("own-lesson.json.gz", { text, otherDraft, givenLogs, teacher, link, student, solution } satisfies OwnLesson);
   });
 });

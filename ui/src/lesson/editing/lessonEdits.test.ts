@@ -40,11 +40,11 @@ test("a task is the last step, and a new solution replaces the old one", () => {
   expect(solved).not.toContain("crash S2");
 });
 
-test("a second task begins for everybody where the solution of the first one ends", () => {
+test("a second task begins for everybody where the first one begins", () => {
   const solved = setSolution(addTask(source, "S2 is down").text, 3, ["crash S2"]).text;
   const { steps } = parseLesson(addTask(addStep(solved, 3).text, "S3 is down").text);
   expect(steps[3].script).toEqual([]);
-  expect(steps[5].script.map(({ text }) => text)).toEqual(["back to step 4", "crash S2"]);
+  expect(steps[5].script.map(({ text }) => text)).toEqual(["back to step 4"]);
 });
 
 test("lines that name a step follow it when steps come and go", () => {

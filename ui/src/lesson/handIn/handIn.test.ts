@@ -257,8 +257,13 @@ test("commands that claim to have come before the task are judged by its rules, 
   const start = { steps: run.actions[0].afterStep, nowMicros: run.actions[0].atMicros, actionsDone: 1 };
   const judged = await judge(lessonWith(`${twoLeaders}\nwithout partition`), { run, start });
   expect(judged).toMatchObject({ flaw: "This task has to be solved without partition.", hasOwnStart: false });
-  const after = (rule: string) => `${lessonWith(`check S2 is down\n${rule}`)}\n---\n\nAgain.\n\n${block(`${twoLeaders}\nwithout partition`)}`;
-  expect(await judge(after("only partition"), { run, start }, 2)).toMatchObject({ flaw: "", hasOwnStart: true, commands: [{ isBeforeTask: true }] });
+  const after = (rule: string) =>
+    `${lessonWith(`check S2 is down\n${rule}`)}\n---\n\nAgain.\n\n${block(`${twoLeaders}\nwithout partition`)}`;
+  expect(await judge(after("only partition"), { run, start }, 2)).toMatchObject({
+    flaw: "",
+    hasOwnStart: true,
+    commands: [{ isBeforeTask: true }],
+  });
   expect((await judge(after("only crash"), { run, start }, 2)).flaw).toContain("rules of the earlier tasks");
 });
 

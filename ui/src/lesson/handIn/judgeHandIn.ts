@@ -6,7 +6,15 @@ import { printAction } from "../../model/command/printAction";
 import { needsMigration } from "../../model/runs/revision";
 import { joinSentences } from "../../model/words/format";
 import type { Action, Migration, Run } from "../../pb/sessionpb/v1/run_pb";
-import { continuesLesson, handInCommandsMax, isSamePosition, positionBefore, readersActions, stepsThatLeadTo, type Attempt } from "../attempt";
+import {
+  continuesLesson,
+  handInCommandsMax,
+  isSamePosition,
+  positionBefore,
+  readersActions,
+  stepsThatLeadTo,
+  type Attempt,
+} from "../attempt";
 import type { UnseenCluster } from "../checkLesson";
 import type { Mistake, Step, Task } from "../lesson";
 import { LessonPlayer } from "../lessonPlayer";
@@ -87,7 +95,10 @@ async function judgeAttempt(claimed: Attempt, ofLesson: Run, player: LessonPlaye
 
   const inTask = given.filter(({ isBeforeTask }) => !isBeforeTask);
   return {
-    flaw: brokenEarlierRule(earlier, given.slice(0, given.length - inTask.length), player) ?? brokenRule(player.step.task!, inTask, run) ?? whyUnsolved(player),
+    flaw:
+      brokenEarlierRule(earlier, given.slice(0, given.length - inTask.length), player) ??
+      brokenRule(player.step.task!, inTask, run) ??
+      whyUnsolved(player),
     commands: given.map(({ action, limits, isBeforeTask }) => ({
       micros: Number(action.atMicros),
       text: printAction(action, limits),

@@ -39,7 +39,12 @@ function restOfLine(text: string, at: number): string {
   const from = text.lastIndexOf("\n", at) + 1;
   const end = text.indexOf("\n", at);
   const cells = text.slice(from, end < 0 ? undefined : end).split(/[\t,;]/);
-  const words = cells.map((cell) => cell.slice(0, 4 * senderLengthMax).replace(anyAddress, "").replace(/^[\s">']+|[\s":<]+$/g, ""));
+  const words = cells.map((cell) =>
+    cell
+      .slice(0, 4 * senderLengthMax)
+      .replace(anyAddress, "")
+      .replace(/^[\s">']+|[\s":<]+$/g, ""),
+  );
   return words.filter(Boolean).join(", ").slice(0, senderLengthMax);
 }
 
@@ -55,7 +60,15 @@ async function findInText(found: FoundText, owner: Pick<Received, "sender" | "se
     const content = hashText(unpacked ?? start);
     const line = restOfLine(text, index);
     const from = owner ?? { sender: line, senderId: line && `${path}\n${line}` };
-    links.push({ id: hashText(owner?.senderId ?? (line || path)) + content, path, ...from, link, content, start, isWhole: unpacked !== null });
+    links.push({
+      id: hashText(owner?.senderId ?? (line || path)) + content,
+      path,
+      ...from,
+      link,
+      content,
+      start,
+      isWhole: unpacked !== null,
+    });
   }
   if (links.length === 0) {
     const problem = "problem" in found ? found.problem : msg("{file} has no hand-in.");
@@ -80,7 +93,8 @@ export async function findHandIns(files: readonly File[], onFile: () => void = (
   }
   // A folder is a student's unless it has all the files, or other folders.
   const folders = [...new Set(texts.map(({ path }) => folderOf(path)))];
-  const isStudents = (folder: string): boolean => folder !== "" && folders.length > 1 && !folders.some((other) => other.startsWith(`${folder}/`));
+  const isStudents = (folder: string): boolean =>
+    folder !== "" && folders.length > 1 && !folders.some((other) => other.startsWith(`${folder}/`));
   const ownerOf = (path: string): Pick<Received, "sender" | "senderId"> | null => {
     const [, name, number] = account.exec(path) ?? [];
     const folder = folderOf(path);

@@ -122,13 +122,15 @@ function solutionRow(key: AnswerKey, received: Received, { lesson, step, attempt
 }
 
 function rowOf(key: AnswerKey, received: Received, decoded: Decoded): Row {
-  if (decoded && !(decoded instanceof Error)) return "name" in decoded ? homeworkRow(key, received, decoded) : solutionRow(key, received, decoded);
+  if (decoded && !(decoded instanceof Error))
+    return "name" in decoded ? homeworkRow(key, received, decoded) : solutionRow(key, received, decoded);
   const note = (): string => (decoded ? sayError(decoded) : describeProblem(received.path.replace(/.*\//s, ""), received.problem!));
   return { received: [received], name: received.sender, madeMillis: 0, cells: [], notes: [note] };
 }
 
 function joinRows(first: Row, second: Row): Row {
-  const join = (cell: Cell, other: Cell): Cell => (cell.attempts.length > 0 ? { ...cell, attempts: [...cell.attempts, ...other.attempts] } : other);
+  const join = (cell: Cell, other: Cell): Cell =>
+    cell.attempts.length > 0 ? { ...cell, attempts: [...cell.attempts, ...other.attempts] } : other;
   const cells = first.cells.map((cell, at) => join(cell, second.cells[at]));
   return { ...first, received: [...first.received, ...second.received], cells, notes: [...new Set([...first.notes, ...second.notes])] };
 }

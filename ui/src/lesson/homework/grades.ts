@@ -65,7 +65,9 @@ const answerId = ({ step }: Exercise, { texts }: Cell): string => `${step} ${tex
 /** Returns a function that says how many other rows have the same free text, or the same commands at the same times. */
 export function countIdentical({ exercises }: AnswerKey, rows: readonly Row[]): (at: number, cell: Cell, grade: Grade) => number {
   const idsOf = (cell: Cell, at: number): string[] =>
-    exercises[at].kind === "text" && cell.texts.length > 0 ? [answerId(exercises[at], cell)] : cell.attempts.map(({ commandsId }) => commandsId);
+    exercises[at].kind === "text" && cell.texts.length > 0
+      ? [answerId(exercises[at], cell)]
+      : cell.attempts.map(({ commandsId }) => commandsId);
   const groups = groupBy(
     rows.flatMap(({ cells }) => [...new Set(cells.flatMap(idsOf))]),
     (id) => id,

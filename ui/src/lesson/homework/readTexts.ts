@@ -27,7 +27,9 @@ function markupText(node: Node, shared: readonly string[]): string {
   if (!(node instanceof Element)) return node.nodeType === Node.TEXT_NODE ? node.nodeValue! : "";
   const { localName: name } = node;
   const isShared = name === "c" && node.getAttribute("t") === "s";
-  const inner = isShared ? (shared[Number(node.textContent)] ?? "") : [...node.childNodes].map((child) => markupText(child, shared)).join("");
+  const inner = isShared
+    ? (shared[Number(node.textContent)] ?? "")
+    : [...node.childNodes].map((child) => markupText(child, shared)).join("");
   const target = ["href", "xlink:href", "Target", "location", "w:anchor"].map((attribute) => node.getAttribute(attribute)).find(Boolean);
   // Office stores what follows the # of an address apart from it.
   const text = target ? `${inner} ${target.includes("#") ? "" : "#"}${target} ` : inner;
@@ -38,7 +40,9 @@ const parse = (text: string, type: DOMParserSupportedType): Element => new DOMPa
 const unpack = (entry: FileEntry): Promise<Uint8Array<ArrayBuffer>> => entry.getData(new Uint8ArrayWriter());
 
 async function documentText(entries: readonly FileEntry[]): Promise<string> {
-  const parts = entries.filter(({ filename }) => /^(content\.xml|word\/document\.xml|xl\/worksheets\/.*\.xml|.*\/_rels\/.*\.rels)$/.test(filename));
+  const parts = entries.filter(({ filename }) =>
+    /^(content\.xml|word\/document\.xml|xl\/worksheets\/.*\.xml|.*\/_rels\/.*\.rels)$/.test(filename),
+  );
   const read = async (entry: FileEntry): Promise<Element> => parse(textOf(await unpack(entry)), "application/xml");
   const strings = entries.find(({ filename }) => filename === "xl/sharedStrings.xml");
   const shared = strings ? [...(await read(strings)).children].map(({ textContent }) => textContent) : [];
@@ -73,7 +77,8 @@ export async function* readTexts(path: string, file: Blob, depth = 0): AsyncGene
     isZip = packingOf(head) === "zip" && depth < depthMax;
     if (isZip) return yield* readZip(path, file, depth);
     const isUnknown = isBinary(head) || textOf(head).startsWith("%PDF");
-    const problem = unreadableProblem(head) ?? (isUnknown ? msg("{file} is no text, zip file, or document such as .xlsx, .ods or .docx.") : null);
+    const problem =
+      unreadableProblem(head) ?? (isUnknown ? msg("{file} is no text, zip file, or document such as .xlsx, .ods or .docx.") : null);
     if (problem || file.size > bytesMax) return yield { path, problem: problem ?? tooLarge(bytesMax).problem };
     const text = textOf(await bytesOf(file));
     yield { path, text: /\.html?$/i.test(path) ? markupText(parse(text, "text/html"), []) : text };

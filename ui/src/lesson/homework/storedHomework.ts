@@ -1,6 +1,7 @@
 /** What this browser has of homework: a student's answers, and a teacher's gradings. An entry may come from a file, so each is checked. */
 import type { Entry } from "../../source/work/database";
-import { listEntries } from "../../source/work/work";
+import { listEntries, type Item } from "../../source/work/work";
+import type { Received } from "./findHandIns";
 
 /** Something that the reader has typed or chosen. Of two tabs, the later one counts. */
 export interface Answer {
@@ -25,6 +26,19 @@ export interface StoredGrading {
   /** The teacher's own points, by the id of the cell. */
   readonly marks: readonly (readonly [string, number])[];
 }
+
+export type GradingItem = Item<StoredGrading, readonly Received[]>;
+
+const isReceived = (value: Partial<Received> | null): boolean =>
+  [value?.id, value?.path, value?.sender, value?.senderId, value?.link || value?.problem?.text].every((text) => typeof text === "string");
+
+export const receivedIn = ({ body }: GradingItem): Received[] => (Array.isArray(body) ? (body as Received[]).filter(isReceived) : []);
+
+/** Adds those that are new. */
+export const withReceived = (own: readonly Received[], more: readonly Received[]): Received[] => [
+  ...own,
+  ...more.filter(({ id }) => !own.some((other) => other.id === id)),
+];
 
 type Lessons = Partial<Answers & StoredGrading> | null;
 

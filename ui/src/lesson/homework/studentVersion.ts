@@ -35,13 +35,16 @@ function wholeLesson(text: string): LessonBlocks {
 export const teacherVersion = (text: string): string => writeLesson(wholeLesson(text));
 
 const spelling = (command: string): string => plainText(command).toLowerCase().replace(/\s+/g, " ");
-const commandsOf = (script: readonly ScriptLine[]): string[] => script.flatMap(({ kind, text }) => (kind === "command" ? spelling(text) : []));
+const commandsOf = (script: readonly ScriptLine[]): string[] =>
+  script.flatMap(({ kind, text }) => (kind === "command" ? spelling(text) : []));
 const nameOf = (command: string): string => command.replace(/^@\S+ /, "").split(" ")[0];
 
 /** Reports whether a text has a command of the solution, or the name of one in backquotes. */
 function tellsSolution(text: string, { solution }: Task): boolean {
   const quoted = [...text.matchAll(/`([^`]+)`/g)].map(([, code]) => nameOf(spelling(code)));
-  return commandsOf(solution).some((command) => quoted.includes(nameOf(command)) || (command.includes(" ") && spelling(text).includes(command)));
+  return commandsOf(solution).some(
+    (command) => quoted.includes(nameOf(command)) || (command.includes(" ") && spelling(text).includes(command)),
+  );
 }
 
 /** Reports whether all that a step does is to go back to an earlier task and to play the solutions from there on. */
@@ -60,7 +63,11 @@ function taskLines(task: Task): string[] {
   const failures = task.failures.map(({ condition, reason, isFinal }) => {
     return `${isFinal ? "lost" : "missed"} when ${condition}: ${tellsSolution(reason, task) ? t("That does not solve the task.") : reason}`;
   });
-  return [...(only.length > 0 ? [`only ${only.join(", ")}`] : []), ...(commandsMax > 0 ? [`outcome within ${minutes} min`] : []), ...failures];
+  return [
+    ...(only.length > 0 ? [`only ${only.join(", ")}`] : []),
+    ...(commandsMax > 0 ? [`outcome within ${minutes} min`] : []),
+    ...failures,
+  ];
 }
 
 /** keepsScript: otherwise, the step continues from the student's own solution. */
@@ -70,7 +77,10 @@ function studentStep(blocks: StepBlocks, step: Step, keepsScript: boolean, isFir
   const isKept = (line: string): boolean => {
     const { name } = directiveOf(line);
     if (name === "") return keepsScript;
-    return ["point at", "show", "check", "without", "at most", "points", "free text"].includes(name) || (!isAsking && /^(type|button)$/.test(name));
+    return (
+      ["point at", "show", "check", "without", "at most", "points", "free text"].includes(name) ||
+      (!isAsking && /^(type|button)$/.test(name))
+    );
   };
   const lines = [
     ...(isFirst ? ["homework"] : []),
@@ -87,7 +97,10 @@ function studentStep(blocks: StepBlocks, step: Step, keepsScript: boolean, isFir
     const note = block.kind === "text" ? parseNote(block.text) : null;
     return note && (isForTeachers(note) || solutionLabel.test(note.label)) ? [] : [block];
   });
-  return [...kept, { kind: "code", line: step.line, text: "", info: "", closed: true, lines: lines.map((text) => ({ line: step.line, text })) }];
+  return [
+    ...kept,
+    { kind: "code", line: step.line, text: "", info: "", closed: true, lines: lines.map((text) => ({ line: step.line, text })) },
+  ];
 }
 
 /** The settings and the commands that lead somewhere. */
@@ -103,7 +116,9 @@ function findShownSolutions(steps: readonly Step[], written: readonly StepBlocks
     const solved = [...commands[at], ...commandsOf(task?.solution ?? [])];
     const isShown = (other: readonly string[], later: number): boolean => later > at && solved.every((command, i) => other[i] === command);
     const shown = solved.length > commands[at].length ? commands.findIndex(isShown) : -1;
-    const sentence = t("This step plays the solution of the task in step {step}, so students would see it. Remove those commands", { step: at + 1 });
+    const sentence = t("This step plays the solution of the task in step {step}, so students would see it. Remove those commands", {
+      step: at + 1,
+    });
     return shown < 0 ? [] : { line: steps[shown].line, sentence };
   });
 }

@@ -147,7 +147,8 @@ async function openLogs(files: readonly File[], signal: AbortSignal, problem: Me
     };
   if (hasLines) return () => t("These logs have no line that shows a member or a leader. Add logs from before the change.");
   if (unsupported) return () => toSentence(fromCore(unsupported));
-  if (await areHandIns(files)) return () => t("Students have handed this in. Open your own lesson, or its grading under Learn, and drop it there.");
+  if (await areHandIns(files))
+    return () => t("Students have handed this in. Open your own lesson, or its grading under Learn, and drop it there.");
   const { name } = files[0];
   if (name === pastedName && files.length === 1) return () => t("There are no lines of etcd or TiKV in the text that you pasted.");
   // Of a single file, more is known than that it has no lines.

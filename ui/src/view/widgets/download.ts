@@ -11,4 +11,5 @@ export function download(content: BlobPart, type: string, name: string): void {
 const fileNameLengthMax = 60;
 
 /** Keeps only letters and digits, which every system allows. */
-export const fileNameOf = (words: string): string => [...words.replace(/[^\p{L}\p{M}\p{N}]+/gu, " ").trim()].slice(0, fileNameLengthMax).join("");
+export const fileNameOf = (words: string): string =>
+  [...words.replace(/[^\p{L}\p{M}\p{N}]+/gu, " ").trim()].slice(0, fileNameLengthMax).join("");

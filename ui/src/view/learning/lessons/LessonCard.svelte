@@ -132,7 +132,7 @@
         </section>
       {/if}
 
-      <LazyComponent onlyWhenWanted wanted={!!step.prompt} load={() => import("../homework/FreeText.svelte")}>
+      <LazyComponent onlyWhenWanted wanted={!!step.prompt} load={() => import("./FreeText.svelte")}>
         {#snippet children(FreeText)}{#if step.prompt}<div class="question"><FreeText text={step.prompt.text} /></div>{/if}{/snippet}
       </LazyComponent>
 
@@ -157,7 +157,7 @@
     {#if learn.player.wandered && !step.task}
       <p class="wandered">{t("You have tried something of your own.")} <button class="as-link" type="button" onclick={() => void learn.player?.returnToLesson()}>{t("Back to the lesson")}</button></p>
     {/if}
-    <LazyComponent onlyWhenWanted wanted={isHomework} load={() => import("../homework/HomeworkBar.svelte")}>
+    <LazyComponent onlyWhenWanted wanted={isHomework} load={() => import("./HomeworkBar.svelte")}>
       {#snippet children(HomeworkBar)}{#if learn.answers}<HomeworkBar answers={learn.answers} />{/if}{/snippet}
     </LazyComponent>
     <footer>

@@ -48,7 +48,7 @@
     <h2>{t("Learn Raft")}</h2>
     <p>{t("Several computers keep the same data, and none of it is lost when one of them fails. Find out how: predict what happens, then break a real cluster.")}</p>
     {#if next}<button class="btn primary" type="button" onclick={() => open(next)}>{started ? t("Continue: {title}", { title: next.title }) : t("Start")}</button>{/if}
-    <LazyComponent wanted load={() => import("../homework/HomeworkList.svelte")} />
+    <LazyComponent wanted load={() => import("./HomeworkList.svelte")} />
     {#if learn.error || learn.listProblem}<p class="bad" role="alert">{learn.error || learn.listProblem}</p>{/if}
   </div>
   {#if learn.catalog}

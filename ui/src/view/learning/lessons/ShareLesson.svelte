@@ -42,50 +42,53 @@
   }
 
   function grade(): void {
-    import("../homework/gradingActivity").then(({ gradeLesson }) => gradeLesson(learn.source), reportMissingPart);
+    dialogs.shareLesson = false;
+    import("./openGrading").then(({ gradeLesson }) => gradeLesson(learn.source), reportMissingPart);
   }
 </script>
 
 <Dialog bind:open={dialogs.shareLesson} title={isForStudents ? t("Share as homework") : t("Share this lesson")}>
   {#if isForStudents}
-    <LazyComponent wanted load={() => import("../homework/ShareHomework.svelte")}>
+    <LazyComponent wanted load={() => import("./ShareHomework.svelte")}>
       {#snippet children(ShareHomework)}<ShareHomework {hasImageFiles} />{/snippet}
     </LazyComponent>
   {:else}
-  {#if learn.origin !== "link" && mistakes.length > 0}
-    <p class="bad">
-      {t("Your lesson still has a mistake in line {line}: {mistake}", { line: mistakes[0].line, mistake: mistakes[0].sentence })}
-    </p>
-  {/if}
-  {#await makeHash(source) then hash}
-    {#if hash}
-      {#if !isListed && !learn.lesson?.isHomework}<p>{t("The link contains the whole lesson, with its answers. After a change, send a new link.")}</p>{/if}
-      {#if hasImageFiles}<p>{t("It does not contain image files. Readers see an image’s description instead.")}</p>{/if}
-      <LinkField label={t("Link to the lesson")} link={address.with(hash)} />
-      <CopyField label={t("Code to embed it in a web page")} text={embedCode(address.embedding(hash), title)} action={t("Copy code")} />
-      {#if !isStaticSite}
-        <p class="muted">
-          <Rich
-            message={msg("This server must allow that page, as in <code>raftplay serve --allow-embed https://course.example</code>.")}
-          />
-        </p>
-      {/if}
-    {:else}
-      <p role="status">{t("This lesson is too long for a link. Send it as a file, which your students drop on the page.")}</p>
+    {#if learn.origin !== "link" && mistakes.length > 0}
+      <p class="bad">
+        {t("Your lesson still has a mistake in line {line}: {mistake}", { line: mistakes[0].line, mistake: mistakes[0].sentence })}
+      </p>
     {/if}
-    <div class="button-row">
-      <button class={["btn", { primary: !hash }]} type="button" onclick={save}>{t("Save as a file")}</button>
-    </div>
-  {/await}
-  {#if !learn.lesson?.isHomework}
-    <section>
-      <p>{t("As homework, it has no solutions and no right answers, and you grade what students hand in.")}</p>
+    {#await makeHash(source) then hash}
+      {#if hash}
+        {#if !isListed && !learn.lesson?.isHomework}<p>
+            {t("The link contains the whole lesson, with its answers. After a change, send a new link.")}
+          </p>{/if}
+        {#if hasImageFiles}<p>{t("It does not contain image files. Readers see an image’s description instead.")}</p>{/if}
+        <LinkField label={t("Link to the lesson")} link={address.with(hash)} />
+        <CopyField label={t("Code to embed it in a web page")} text={embedCode(address.embedding(hash), title)} action={t("Copy code")} />
+        {#if !isStaticSite}
+          <p class="muted">
+            <Rich
+              message={msg("This server must allow that page, as in <code>raftplay serve --allow-embed https://course.example</code>.")}
+            />
+          </p>
+        {/if}
+      {:else}
+        <p role="status">{t("This lesson is too long for a link. Send it as a file, which your students drop on the page.")}</p>
+      {/if}
       <div class="button-row">
-        <button class="btn" type="button" onclick={() => (isForStudents = true)}>{t("Share as homework")}</button>
-        <button class="btn" type="button" onclick={grade}>{t("Grade hand-ins")}</button>
+        <button class={["btn", { primary: !hash }]} type="button" onclick={save}>{t("Save as a file")}</button>
       </div>
-    </section>
-  {/if}
+    {/await}
+    {#if !learn.lesson?.isHomework}
+      <section>
+        <p>{t("As homework, it has no solutions and no right answers, and you grade what students hand in.")}</p>
+        <div class="button-row">
+          <button class="btn" type="button" onclick={() => (isForStudents = true)}>{t("Share as homework")}</button>
+          <button class="btn" type="button" onclick={grade}>{t("Grade hand-ins")}</button>
+        </div>
+      </section>
+    {/if}
   {/if}
 </Dialog>
 

@@ -3,7 +3,7 @@
   import Pause from "@lucide/svelte/icons/pause";
   import Play from "@lucide/svelte/icons/play";
   import { tick } from "svelte";
-  import { t, tn } from "../../../i18n";
+  import { t, tc, tn } from "../../../i18n";
   import { waitCommand, type Task } from "../../../lesson/lesson";
   import { onScreen } from "../../session/onScreen.svelte";
   import { playback } from "../../session/playback";
@@ -53,7 +53,7 @@
 <section class="task" aria-label={t("Task")} bind:this={section}>
   {#if !isOver}
     {#each task.hints.slice(0, hints) as hint, at (at)}<p class="hint"><LessonText text={hint} linked /></p>{/each}
-    <LazyComponent onlyWhenWanted wanted={isHomework} load={() => import("../homework/TaskRules.svelte")} />
+    <LazyComponent onlyWhenWanted wanted={isHomework} load={() => import("./TaskRules.svelte")} />
     <div class="button-row commands" role="group" aria-label={t("Commands for this task")}>
       {#each learn.offered.filter((command) => command !== waitCommand) as command (command)}
         <button
@@ -80,7 +80,9 @@
       </button>
       <!-- Without a solution, `wait` does not know where a command may be due. -->
       {#if isHomework}
-        <button class="btn" type="button" disabled={!hasBegun} onclick={() => void playback.tick()}>{t("Tick")}</button>
+        <button class="btn" type="button" disabled={!hasBegun} onclick={() => void playback.tick()}>
+          {tc("button that runs to the next tick", "Tick")}
+        </button>
         <button class="btn" type="button" disabled={!hasBegun} onclick={() => void playback.nextMessage()}>{t("Next message")}</button>
       {/if}
       <!-- If a phone has no room for both, it shows the logs, and the card covers the command line. -->

@@ -35,7 +35,7 @@ import { panels } from "../../session/panels.svelte";
 import { playback } from "../../session/playback";
 import { sharedSelection } from "../../session/sharedSelection.svelte";
 import { reportMissingPart } from "../../session/shell/controls.svelte";
-import type { KeptAnswers } from "../homework/keptAnswers.svelte";
+import type { KeptAnswers } from "./keptAnswers.svelte";
 import type { KeptAttempts } from "./keptAttempts.svelte";
 import { loadProgress, saveProgress, type Progress } from "../../../source/lessonProgress";
 import { tabOfStep } from "./stepTab";
@@ -240,7 +240,7 @@ class Learn {
   }
 
   async #loadAnswers(lesson: Lesson, text: string, signal: AbortSignal): Promise<void> {
-    const part = await import("../homework/keptAnswers.svelte").catch(reportMissingPart);
+    const part = await import("./keptAnswers.svelte").catch(reportMissingPart);
     const answers = await part?.KeptAnswers.open(lesson, text, signal);
     if (answers && !signal.aborted) this.answers = answers;
   }

@@ -49,9 +49,13 @@ export async function findLesson(route: Route & { kind: "learn" }): Promise<Plac
   const lesson = name
     ? (isKnown && (await fetchLesson(name))) || t('There is no lesson "{name}". Choose one from the list.', { name: decodeName(name) })
     : problem;
-  if (typeof lesson === "string") return { route: lessonRoute(), activity: await listActivity(import("./LessonList.svelte"), () => t("Learn"), lesson) };
+  if (typeof lesson === "string")
+    return { route: lessonRoute(), activity: await listActivity(import("./LessonList.svelte"), () => t("Learn"), lesson) };
   await loadIncluded(lesson.text, fetchLesson);
-  return { route: { ...route, name }, activity: lessonActivity({ ...route, name }, lesson, name === route.name ? standIn : loadOpening(name)) };
+  return {
+    route: { ...route, name },
+    activity: lessonActivity({ ...route, name }, lesson, name === route.name ? standIn : loadOpening(name)),
+  };
 }
 
 /** A class gets the lesson as a file, whose id is the same after a reload. */
@@ -112,7 +116,7 @@ export function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedL
     watchMet: (met) => learn.player?.watchMet(met),
     pick: (storeId) => learn.pick(storeId),
     key: (event) => lessonKey(event, preferences.keysOff, learn),
-    receive: async (files) => !asLesson(files) && (await import("../homework/gradingActivity")).gradeFiles(files, learn.source),
+    receive: async (files) => !asLesson(files) && (await import("./openGrading")).gradeFiles(files, learn.source),
     enter(signal) {
       source.start(standIn);
       signal.addEventListener("abort", () => source.stop());

@@ -13,8 +13,8 @@
   import CopyField from "../../widgets/CopyField.svelte";
   import Dialog from "../../widgets/Dialog.svelte";
   import { download, fileNameOf } from "../../widgets/download";
-  import type { SavedAttempt } from "../lessons/keptAttempts.svelte";
-  import { learn } from "../lessons/learn.svelte";
+  import type { SavedAttempt } from "./keptAttempts.svelte";
+  import { learn } from "./learn.svelte";
   import { lessonLinkLengthMax } from "../../../lesson/lessonLink";
   import type { KeptAnswers } from "./keptAnswers.svelte";
 
@@ -100,9 +100,10 @@
         <li>
           <button class="as-link nowrap" type="button" onclick={() => goTo(exercise.step)}>{exerciseName(exercise)}</button>
           <bdi class="muted">{shorten(exercise.words, wordsLengthMax)}</bdi>
-          <span class={["nowrap", isDone ? "good" : "wait"]}
-            >{#if isDone}<Check aria-hidden="true" />{/if} {words}</span
-          >
+          <span class={["nowrap", isDone ? "good" : "wait"]}>
+            {#if isDone}<Check aria-hidden="true" />{/if}
+            {words}
+          </span>
         </li>
       {/each}
     </ul>

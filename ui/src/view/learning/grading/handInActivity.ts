@@ -42,12 +42,17 @@ export async function findHandIn(route: Route & { kind: "solution" }): Promise<P
       return isSolution ? t("A student’s solution") : t("A student’s hand-in");
     },
     get card() {
-      return isSolution ? { component: HandInCard, label: this.title } : ({ component: HandInNotice, label: this.title, layout: "alone" } as const);
+      return isSolution
+        ? { component: HandInCard, label: this.title }
+        : ({ component: HandInNotice, label: this.title, layout: "alone" } as const);
     },
     enter(signal) {
       if (!isSolution) return void (shownHandIn.other = { link: route.link, handIn });
       watching.enter(signal);
-      void shownHandIn.open(ownTaskFor(handIn).then((own) => own ?? handIn), signal);
+      void shownHandIn.open(
+        ownTaskFor(handIn).then((own) => own ?? handIn),
+        signal,
+      );
     },
   };
   return { route, activity };

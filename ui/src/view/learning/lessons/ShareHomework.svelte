@@ -14,10 +14,10 @@
   import { offeredLink } from "../../../source/runs/shareLink";
   import { address } from "../../session/navigation/address";
   import { download, fileNameOf } from "../../widgets/download";
-  import { learn } from "../lessons/learn.svelte";
-  import LessonCheck from "../lessons/LessonCheck.svelte";
-  import LinkField from "../lessons/LinkField.svelte";
-  import { keepGrading } from "./grading.svelte";
+  import { learn } from "./learn.svelte";
+  import LessonCheck from "./LessonCheck.svelte";
+  import LinkField from "./LinkField.svelte";
+  import { keepGrading } from "./openGrading";
 
   const { hasImageFiles }: { hasImageFiles: boolean } = $props();
 
@@ -73,7 +73,9 @@
         {t("Students see all steps, so open the link once and check that none of them tells an answer.")}
       </p>
       {#if hasImageFiles}<p class="muted">{t("It does not contain image files. Readers see an image’s description instead.")}</p>{/if}
-      {#if isPublic}<p class="wait">{t("Students can read the lessons under Learn with their solutions, including those that you have used here.")}</p>{/if}
+      {#if isPublic}<p class="wait">
+          {t("Students can read the lessons under Learn with their solutions, including those that you have used here.")}
+        </p>{/if}
     {:else}
       <p class="bad" role="alert">{t("Correct your lesson first, and then share it as homework.")}</p>
       <LessonCheck check={made} />

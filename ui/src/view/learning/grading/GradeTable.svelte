@@ -93,7 +93,11 @@
     <p role="status">
       {#if rows.length > 0 && judging === 0}
         {tn(rows.length - ungraded, "One hand-in is judged.", "{count} hand-ins are judged.")}
-        {#if ungraded > 0}{tn(ungraded, "One could not be graded, and its row says why.", "{count} could not be graded, and their rows say why.")}{/if}
+        {#if ungraded > 0}{tn(
+            ungraded,
+            "One could not be graded, and its row says why.",
+            "{count} could not be graded, and their rows say why.",
+          )}{/if}
       {/if}
       {#if grading.removed.length > 0}
         {t("Removed.")} <button class="as-link" type="button" onclick={() => void grading.add(grading.removed)}>{t("Undo")}</button>
@@ -105,7 +109,9 @@
       </button>
     {/if}
     {#if rows.length > 0}
-      <button class={["btn", { primary: open.length === 0 }]} type="button" disabled={judging > 0} onclick={save}>{t("Export as CSV")}</button>
+      <button class={["btn", { primary: open.length === 0 }]} type="button" disabled={judging > 0} onclick={save}>
+        {t("Export as CSV")}
+      </button>
       <button class="btn" type="button" onclick={() => grading.remove(rows)}>{t("Remove all")}</button>
     {/if}
   </div>
@@ -130,7 +136,9 @@
     </table>
     <ul class="muted">
       <li>{t("A cell opens its answer, or its attempt on the stage. ? waits for your points, ✎ has them, and – was left empty.")}</li>
-      <li>{t("= marks free text or timed commands that are identical in another hand-in. With a short solution, that is to be expected.")}</li>
+      <li>
+        {t("= marks free text or timed commands that are identical in another hand-in. With a short solution, that is to be expected.")}
+      </li>
       {#if key.hasChainedTasks}<li>{t("* marks a task that began where the student had left an earlier one.")}</li>{/if}
     </ul>
   {/if}

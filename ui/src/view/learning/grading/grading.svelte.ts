@@ -2,34 +2,13 @@
 import { SvelteMap } from "svelte/reactivity";
 import { t } from "../../../i18n";
 import type { Judgement } from "../../../lesson/handIn/judgeHandIn";
-import { exercisesOf, titleOf } from "../../../lesson/homework/exercises";
 import type { Received } from "../../../lesson/homework/findHandIns";
 import { AnswerKey, decodeReceived, rowsOf, type Decoded, type Row } from "../../../lesson/homework/gradebook";
 import { countIdentical, gradesOf, type Findings, type Grade } from "../../../lesson/homework/grades";
 import { judgeAll } from "../../../lesson/homework/judgeAll";
-import { listGradings, type StoredGrading } from "../../../lesson/homework/storedHomework";
-import { teacherVersion } from "../../../lesson/homework/studentVersion";
-import { parseLesson } from "../../../lesson/parseLesson";
+import { listGradings, receivedIn, withReceived, type GradingItem } from "../../../lesson/homework/storedHomework";
 import { Item } from "../../../source/work/work";
 import { notices } from "../../session/notices.svelte";
-
-type GradingItem = Item<StoredGrading, readonly Received[]>;
-
-/** Saves a lesson for grading, and resolves with the id. A lesson with the title and an exercise of an earlier one is a new version of that. */
-export async function keepGrading(source: string): Promise<string> {
-  const text = teacherVersion(source);
-  const lesson = parseLesson(text);
-  const [title, keys] = [titleOf(lesson), exercisesOf(lesson).map(({ key }) => key)];
-  const isEarlier = (value: StoredGrading): boolean =>
-    value.title === title && (value.text === text || exercisesOf(parseLesson(value.text)).some(({ key }) => keys.includes(key)));
-  const earlier = (await listGradings()).find(({ value }) => isEarlier(value));
-  const item: GradingItem = (earlier && (await Item.open("grading", earlier.id))) ?? new Item("grading");
-  if (item.entry?.value.text !== text) await item.save({ title, text, marks: item.entry?.value.marks ?? [] }, { isChange: true });
-  return item.id;
-}
-
-const isReceived = (value: Partial<Received> | null): boolean =>
-  [value?.id, value?.path, value?.sender, value?.senderId, value?.link || value?.problem?.text].every((text) => typeof text === "string");
 
 /** The latest one stays, so that its verdicts outlast a look at an attempt. */
 let latest: Grading | null = null;
@@ -73,7 +52,7 @@ export class Grading implements Findings {
     if (!item) return null;
     if (latest) latest.#judging.abort();
     const grading = (latest = new Grading(item));
-    await grading.#show(Array.isArray(item.body) ? (item.body as Received[]).filter(isReceived) : []);
+    await grading.#show(receivedIn(item));
     return grading;
   }
 
@@ -83,7 +62,7 @@ export class Grading implements Findings {
 
   /** Resolves with how many of them are new. */
   add(received: readonly Received[]): Promise<number> {
-    return this.#change((own) => [...own, ...received.filter(({ id }) => !own.some((other) => other.id === id))]);
+    return this.#change((own) => withReceived(own, received));
   }
 
   remove(rows: readonly Row[]): void {

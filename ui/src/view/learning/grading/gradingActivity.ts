@@ -1,18 +1,15 @@
 /** A grading as an activity: its table, the answers to one question, or one attempt on the stage. */
 import { t, type Wording } from "../../../i18n";
-import { exercisesOf } from "../../../lesson/homework/exercises";
-import { findHandIns, type Received } from "../../../lesson/homework/findHandIns";
-import { parseLesson } from "../../../lesson/parseLesson";
+import { findHandIns } from "../../../lesson/homework/findHandIns";
 import type { Route } from "../../../model/navigation/route";
 import { asLesson } from "../../../source/files/chosenFiles";
 import type { Activity } from "../../session/activity";
-import { router, type Place } from "../../session/navigation/router.svelte";
-import { notices } from "../../session/notices.svelte";
-import { handInActivity } from "../lessons/handInActivity";
+import type { Place } from "../../session/navigation/router.svelte";
+import { handInActivity } from "./handInActivity";
 import { addHandIns, gradingRoute } from "./addHandIns";
 import GradedAttempt from "./GradedAttempt.svelte";
 import GradeTable from "./GradeTable.svelte";
-import { Grading, keepGrading, shownGrading } from "./grading.svelte";
+import { Grading, shownGrading } from "./grading.svelte";
 import QuestionAnswers from "./QuestionAnswers.svelte";
 
 export async function findGrading(route: Route & { kind: "learn" }): Promise<Place | Wording> {
@@ -45,25 +42,4 @@ export async function findGrading(route: Route & { kind: "learn" }): Promise<Pla
     },
   };
   return { route: exercise ? route : gradingRoute(grading), activity };
-}
-
-/** Opens the grading of a lesson, and adds some hand-ins to it. */
-export async function gradeLesson(source: string, received: readonly Received[] = []): Promise<void> {
-  const lesson = parseLesson(source);
-  const [mistake] = lesson.mistakes;
-  if (lesson.isHomework) return void notices.error(() => t("This is the students’ version, which has no answers. Open your own lesson to grade."));
-  if (mistake) return void notices.error(() => t("Your lesson still has a mistake in line {line}: {mistake}", { line: mistake.line, mistake: mistake.sentence }));
-  if (exercisesOf(lesson).length === 0) return void notices.error(() => t("This lesson has no question and no task, so there is nothing to hand in."));
-  const grading = await Grading.open(await keepGrading(source));
-  if (!grading) return;
-  await router.navigate(gradingRoute(grading));
-  if (received.length > 0) await addHandIns(grading, received);
-}
-
-/** Resolves with whether some files are hand-ins. If so, a lesson grades them. */
-export async function gradeFiles(files: readonly File[], source: string): Promise<boolean> {
-  const received = await findHandIns(files);
-  const hasHandIns = received.some(({ link }) => link);
-  if (hasHandIns) await gradeLesson(source, received);
-  return hasHandIns;
 }

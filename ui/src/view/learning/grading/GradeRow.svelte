@@ -57,7 +57,14 @@
       {#if state === "missing"}
         <span class="muted" role="img" aria-label={label}>–</span>
       {:else}
-        <button id="cell-{firstCell + at}" class={state} type="button" aria-label={label} title={label} onclick={() => onshow(firstCell + at)}>
+        <button
+          id="cell-{firstCell + at}"
+          class={state}
+          type="button"
+          aria-label={label}
+          title={label}
+          onclick={() => onshow(firstCell + at)}
+        >
           {#if state === "right"}<Check aria-hidden="true" />{:else if state === "wrong"}<X aria-hidden="true" />{/if}
           {state === "marked" ? "✎" : ""}
           {points ?? (state === "open" ? "?" : "…")}{grade.hasOwnStart ? "*" : ""}

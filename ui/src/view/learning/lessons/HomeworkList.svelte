@@ -8,7 +8,7 @@
   import { router } from "../../session/navigation/router.svelte";
   import { followWork } from "../../session/workState";
   import Dialog from "../../widgets/Dialog.svelte";
-  import SavedList from "../lessons/SavedList.svelte";
+  import SavedList from "./SavedList.svelte";
 
   const titleLengthMax = 60;
 

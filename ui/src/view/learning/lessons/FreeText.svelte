@@ -2,8 +2,8 @@
 <script lang="ts">
   import { t } from "../../../i18n";
   import { answerLengthMax } from "../../../lesson/homework/homeworkLink";
-  import { learn } from "../lessons/learn.svelte";
-  import LessonText from "../lessons/LessonText.svelte";
+  import { learn } from "./learn.svelte";
+  import LessonText from "./LessonText.svelte";
 
   const { text }: { text: string } = $props();
 

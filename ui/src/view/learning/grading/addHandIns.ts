@@ -14,5 +14,6 @@ export async function addHandIns(grading: Grading, received: readonly Received[]
   if (shownGrading.grading === grading && shownGrading.cell > 0) await router.navigate(gradingRoute(grading));
   const known = received.length - (await grading.add(received));
   if (received.length === 0) notices.inform(() => t("That folder has no files."));
-  else if (known > 0) notices.inform(() => tn(known, "One hand-in was in the table already.", "{count} hand-ins were in the table already."));
+  else if (known > 0)
+    notices.inform(() => tn(known, "One hand-in was in the table already.", "{count} hand-ins were in the table already."));
 }

@@ -27,7 +27,9 @@
     {#if handIn && !handIn.origin}
       <p>
         <b class="wait">{t("Not judged.")}</b>
-        {t("This task is in none of your lessons, and in no built-in one. If it is yours, open your lesson’s file, or choose “Share” and “Grade hand-ins” in your lesson. Then open this link again.")}
+        {t(
+          "This task is in none of your lessons, and in no built-in one. If it is yours, open your lesson’s file, or choose “Share” and “Grade hand-ins” in your lesson. Then open this link again.",
+        )}
       </p>
     {:else if outcome instanceof Error}
       <p class="bad">{t("The solution could not be judged. {reason}", { reason: sayError(outcome) })}</p>
@@ -67,18 +69,18 @@
   {/if}
 
   {#if handIn}
-  {const { steps, references } = $derived(handIn.translated ?? handIn.lesson)}
-  {const { check, rules } = $derived(steps[handIn.step].task!)}
-  <h3>{handIn.origin ? t("The task") : t("The task, as the link has it")}</h3>
-  <blockquote>
-    <p><bdi>{quote(plainText(parseBlocks(steps[handIn.step].text, references)))}</bdi></p>
-    <ul class="mono" translate="no">
-      <li>check {quote(check.text)}</li>
-      {#if rules.only.length > 0}<li>only {quote(formatSeries(rules.only))}</li>{/if}
-      {#if rules.without.length > 0}<li>without {quote(formatSeries(rules.without))}</li>{/if}
-      {#if rules.commandsMax > 0}<li>{`at most ${rules.commandsMax} ${rules.commandsMax === 1 ? "command" : "commands"}`}</li>{/if}
-    </ul>
-  </blockquote>
+    {const { steps, references } = $derived(handIn.translated ?? handIn.lesson)}
+    {const { check, rules } = $derived(steps[handIn.step].task!)}
+    <h3>{handIn.origin ? t("The task") : t("The task, as the link has it")}</h3>
+    <blockquote>
+      <p><bdi>{quote(plainText(parseBlocks(steps[handIn.step].text, references)))}</bdi></p>
+      <ul class="mono" translate="no">
+        <li>check {quote(check.text)}</li>
+        {#if rules.only.length > 0}<li>only {quote(formatSeries(rules.only))}</li>{/if}
+        {#if rules.without.length > 0}<li>without {quote(formatSeries(rules.without))}</li>{/if}
+        {#if rules.commandsMax > 0}<li>{`at most ${rules.commandsMax} ${rules.commandsMax === 1 ? "command" : "commands"}`}</li>{/if}
+      </ul>
+    </blockquote>
   {/if}
   <p class="muted">{t("A solution does not show who has found it.")}</p>
 </div>

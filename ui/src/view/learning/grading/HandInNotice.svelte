@@ -5,7 +5,7 @@
   import { shorten } from "../../../model/state/bytes";
   import { printable } from "../../../source/files/walkFiles";
   import { reportMissingPart } from "../../session/shell/controls.svelte";
-  import "../homework/grading.css";
+  import "./grading.css";
   import { shownHandIn } from "./shownHandIn.svelte";
 
   const titleLengthMax = 100;
@@ -14,7 +14,7 @@
 
   function grade(source: string): void {
     const files = [new File([link], t("Opened link"))];
-    import("../homework/gradingActivity").then(({ gradeFiles }) => gradeFiles(files, source), reportMissingPart);
+    import("../lessons/openGrading").then(({ gradeFiles }) => gradeFiles(files, source), reportMissingPart);
   }
 </script>
 
@@ -35,7 +35,9 @@
       {#if own}
         <button class="btn primary" type="button" onclick={() => grade(own.value.text)}>{t("Add it to your grading")}</button>
       {:else}
-        <p class="muted">{t("Only the teacher’s lesson can grade it. Open that, choose “Share” and “Grade hand-ins”, and paste this link there.")}</p>
+        <p class="muted">
+          {t("Only the teacher’s lesson can grade it. Open that, choose “Share” and “Grade hand-ins”, and paste this link there.")}
+        </p>
       {/if}
     {/await}
   {/if}

@@ -5,8 +5,8 @@
   import { exerciseName } from "../../../lesson/homework/exercises";
   import { formatRoute } from "../../../model/navigation/route";
   import { printable } from "../../../source/files/walkFiles";
-  import HandInCard from "../lessons/HandInCard.svelte";
-  import { shownHandIn } from "../lessons/shownHandIn.svelte";
+  import HandInCard from "./HandInCard.svelte";
+  import { shownHandIn } from "./shownHandIn.svelte";
   import { gradingRoute } from "./addHandIns";
   import { shownGrading } from "./grading.svelte";
   import PointsField from "./PointsField.svelte";

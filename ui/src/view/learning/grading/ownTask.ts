@@ -13,7 +13,7 @@ import { listDrafts } from "../../../lesson/storedDrafts";
 import { shorten } from "../../../model/state/bytes";
 import { isLessonFile } from "../../../source/files/chosenFiles";
 import { allKeptFiles } from "../../../source/files/keptFiles";
-import { fetchLesson, learn } from "./learn.svelte";
+import { fetchLesson, learn } from "../lessons/learn.svelte";
 
 export interface OwnTask extends TaskWithAttempt {
   /** Which task of which lesson it is; absent if it is only the link's own. */
@@ -34,7 +34,9 @@ async function knownLessons(): Promise<string[]> {
   const listed = await Promise.all(learn.items.map(({ name }) => fetchLesson(name)));
   // A draft that was never edited may be the copy of a student's link.
   const stored = [...drafts.filter(({ value }) => value.isEdited), ...gradings].sort((a, b) => b.changedMillis - a.changedMillis);
-  return [...new Set([...stored.map(({ value }) => value.text), ...read, ...listed.map((each) => (typeof each === "string" ? "" : each.text))])];
+  return [
+    ...new Set([...stored.map(({ value }) => value.text), ...read, ...listed.map((each) => (typeof each === "string" ? "" : each.text))]),
+  ];
 }
 
 /** The same task, or else the one at its place in a lesson with its title. Resolves with null if the teacher has neither. */

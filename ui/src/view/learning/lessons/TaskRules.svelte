@@ -2,8 +2,8 @@
 <script lang="ts">
   import { t, tn } from "../../../i18n";
   import { formatSeries, joinSentences } from "../../../model/words/format";
-  import { learn } from "../lessons/learn.svelte";
-  import LessonText from "../lessons/LessonText.svelte";
+  import { learn } from "./learn.svelte";
+  import LessonText from "./LessonText.svelte";
 
   const rules = $derived(learn.step?.task?.rules);
   const asCode = (words: readonly string[]): string => formatSeries(words.map((word) => `\`${word}\``));

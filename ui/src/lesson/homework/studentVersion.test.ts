@@ -1,0 +1,82 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { beforeAll, expect, test } from "vitest";
+import { readLesson } from "../../../tools/lessons/lessonFiles";
+import { WasmCluster } from "../../../tools/lessons/wasmCluster";
+import { homework } from "../../../tools/testing/handIns";
+import { checkLesson } from "../checkLesson";
+import { LessonPlayer } from "../lessonPlayer";
+import { offeredCommands } from "../offeredCommands";
+import { parseLesson } from "../parseLesson";
+import { exercisesOf } from "./exercises";
+import { studentVersion } from "./studentVersion";
+
+let cluster: WasmCluster;
+beforeAll(async () => {
+  cluster = await WasmCluster.start(new URL("../../../build/", import.meta.url));
+});
+
+test("homework has nothing of the answers and solutions, and is without a mistake", async () => {
+  const { text, hintsLeftOut, mistakes } = studentVersion(homework);
+  expect(text).not.toMatch(/SECRET|\[x\]|partition|crash|heal|Oslo\n(?!0\.5)/);
+  expect(text).toContain("Think of the network.");
+  expect({ hintsLeftOut, mistakes }).toEqual({ hintsLeftOut: 1, mistakes: [] });
+  const lesson = parseLesson(text);
+  expect(await checkLesson(lesson, cluster, new AbortController().signal)).toEqual([]);
+  expect(lesson.steps.flatMap(({ task }) => (task ? offeredCommands(task) : []))).toEqual([]);
+  expect(lesson.steps.map(({ question }) => question?.allowsSeveral === true)).toEqual([false, true, false, false, false, false]);
+  expect(exercisesOf(lesson).map(({ kind, points }) => `${kind} ${points}`)).toEqual([
+    "choice 1",
+    "choice 2",
+    "text 3",
+    "task 4",
+    "task 1",
+    "task 0.5",
+  ]);
+});
+
+test("homework is the same whichever answer is right or first, and whatever the solution is", () => {
+  const other = homework
+    .replace("- [x] Three\n  SECRET feedback\n- [ ] Two\n- [ ] Five", "- [x] Five\n- [ ] Three\n- [ ] Two\n  Too few.")
+    .replace("crash S2\ncrash S3\ncrash S4\nuntil no store leads for 5 s", "crash S1\ncrash S4\n0.1 s\ncrash S5\n7 s");
+  expect(other).not.toBe(homework);
+  expect(studentVersion(other).text).toBe(studentVersion(homework).text);
+});
+
+const withLater = (lines: string): string => `${homework}\n---\n\nMore.\n\n~~~\n${lines}\n~~~\n`;
+const lastSolution = "crash S1\nuntil another store leads\nput city Oslo\nuntil city = Oslo";
+
+test("a step that only repeats a solution continues from the student's own", () => {
+  const { text, mistakes } = studentVersion(withLater(`back to step 6\n${lastSolution}\ncheck S2 is down`));
+  expect(mistakes).toEqual([]);
+  expect(text).not.toContain("crash S1");
+  expect(parseLesson(text).steps[6].script).toEqual([]);
+});
+
+test.each([`back to step 6\n${lastSolution}\nget city`, "Crash  S1\n3 s\nput city Oslo", "back to step 2\npartition S1"])(
+  "a later step with %j is a mistake, because it shows a solution",
+  (lines) => {
+    const text = withLater(lines);
+    expect(studentVersion(text).mistakes).toEqual([
+      { line: text.split("\n").indexOf("More.") + 1, sentence: expect.stringContaining("plays the solution") },
+    ]);
+  },
+);
+
+const folder = "public/lessons/en";
+test.each(readdirSync(folder).filter((name) => /^(challenge|0[1-6]|lecture-)/.test(name)))(
+  "as homework, %s says that its own solutions solve it",
+  async (name) => {
+    const { steps } = await readLesson(`${folder}/${name}`);
+    const lesson = parseLesson(studentVersion(readFileSync(`${folder}/${name}`, "utf8")).text);
+    expect(lesson.mistakes).toEqual([]);
+    expect(lesson.steps).toHaveLength(steps.length);
+    for (const [at, { task }] of steps.entries()) {
+      if (!task) continue;
+      const player = new LessonPlayer(lesson, cluster, () => {}, { instantly: true });
+      cluster.onWatchMet = (met) => player.watchMet(met);
+      await player.start(at);
+      await player.attempt(task.solution);
+      expect(player.solved).toBe(true);
+    }
+  },
+);

@@ -1,0 +1,166 @@
+/** Homework: from the teacher's lesson to the students, and from their hand-ins to a table of points. */
+import { readFileSync } from "node:fs";
+import type { Locator, Page } from "@playwright/test";
+import { runnerImport } from "vite";
+import type * as HandIns from "../tools/testing/handIns";
+import { read, whileTimePasses } from "./clock";
+import { lessonLink } from "./lessonLink";
+import { drop, expect, Playground, test, violations } from "./playground";
+
+// The page's code imports files that only Vite can load.
+const { given, handInOf, homework, solutions, zipOf } = (await runnerImport<typeof HandIns>("./tools/testing/handIns.ts")).module;
+
+const card = (page: Page): Locator => page.getByRole("region", { name: "Lesson", exact: true });
+const rowOf = (page: Page, name: string): Locator => page.getByRole("row").filter({ has: page.getByRole("rowheader", { name }) });
+
+async function openOwnLesson(page: Page, text = homework): Promise<void> {
+  await page.goto("./#learn");
+  await expect(page.getByRole("heading", { name: "Learn Raft" })).toBeVisible();
+  await drop(page, [{ name: "week 3.md", text }]);
+  await expect(card(page)).toContainText("S1 leads.");
+}
+
+async function saved(page: Page, button: string): Promise<{ name: string; text: string }> {
+  const download = page.waitForEvent("download");
+  await page.getByRole("button", { name: button, exact: true }).click();
+  return { name: (await download).suggestedFilename(), text: readFileSync(await (await download).path(), "utf8") };
+}
+
+test("a student does the homework on two days, and the teacher grades the file", async ({ page, playground, otherBrowser }) => {
+  await openOwnLesson(page);
+  await playground.button("Share").click();
+  await playground.button("Share as homework").click();
+  const link = await page.getByLabel("Link to the homework").inputValue();
+  await expect(page.getByRole("dialog")).toContainText("In all: 11.5. One hint is left out");
+  expect((await saved(page, "Save as a file")).text).not.toMatch(/SECRET|\[x\]|partition/);
+  await page.keyboard.press("Escape");
+
+  const student = new Playground(await otherBrowser());
+  const next = async (): Promise<void> => {
+    await expect(student.button("Next")).toBeEnabled();
+    await read(student.page);
+    await student.button("Next").click();
+  };
+  await student.page.goto(link);
+  for (const name of ["Two", "Three"]) await card(student.page).getByRole("button", { name }).click();
+  await expect(card(student.page).getByRole("button", { pressed: true })).toHaveText(/Three/);
+  await expect(card(student.page)).not.toContainText("Your answer is");
+  await next();
+  await expect(card(student.page)).toContainText("Question 2 · 2 points");
+  await next();
+  await student.page.getByLabel("Why is a majority enough?").fill("=Two of them overlap.");
+  await next();
+  await student.button("Hint").click();
+  await expect(card(student.page).getByRole("button", { name: /Show me|hint|partition|heal/i })).toHaveCount(0);
+  await student.order("crash S5");
+  await student.button("Start the task again").click();
+  await expect(student.page.getByRole("button", { name: /^S5 on the stage.*follower/ })).toBeVisible();
+  await student.order("partition S1");
+  await student.button("wait").click();
+  await expect(card(student.page)).toContainText("Solved with 1 command.");
+
+  await student.page.goto("about:blank");
+  await student.page.goto("./#learn");
+  await student.button("Homework: Week 3").click();
+  await student.button("Hand in…").click();
+  await expect(student.page.getByRole("list", { name: "Questions and tasks" }).getByRole("listitem")).toHaveText([
+    /\? +answered/,
+    /not answered/,
+    /\? +answered/,
+    /lead\. +solved/,
+    /not tried/,
+    /not tried/,
+  ]);
+  await expect(student.button("Save as a file")).toBeDisabled();
+  await student.page.getByLabel("Your name").fill("Zoë <b>");
+  expect(await violations(student.page)).toEqual([]);
+  const handIn = await saved(student.page, "Save as a file");
+  expect(handIn.name).toBe("Week 3 Zoë b.txt");
+
+  await drop(page, [handIn]);
+  const row = rowOf(page, "Zoë <b>");
+  await expect(row.getByRole("cell")).toHaveText(["1", "–", "?", "4", "–", "–", "5 + ?", "", "Remove"]);
+  expect(await violations(page)).toEqual([]);
+  await playground.button("Give points to one answer").click();
+  await expect(page.getByText("Any two overlap.")).toBeVisible();
+  await page.keyboard.type("25");
+  await expect(page.getByRole("alert").filter({ hasText: "Not saved." })).toBeVisible();
+  await page.getByLabel("Points for Zoë").fill("2,5");
+  await page.reload();
+  await expect(page.getByLabel("Points for Zoë")).toHaveValue("2.5");
+  await page.getByRole("link", { name: "Back to the table" }).first().click();
+
+  await whileTimePasses(page, async () => {
+    await row.getByRole("button", { name: "Task 1: right, 4 points" }).click();
+    await expect(page.getByText("Solved with 1 command.")).toBeVisible();
+    await expect(page.getByRole("button", { name: /on the stage.*leader/ })).toHaveCount(2);
+    await page.getByLabel("Attempt", { exact: true }).selectOption({ index: 1 });
+    await expect(page.getByText("Not solved.")).toBeVisible();
+    await expect(page.getByRole("button", { name: /^S5 on the stage.*down/ })).toBeVisible();
+  });
+  await page.goBack();
+  await expect(row.getByRole("button", { name: /^Task 1/ })).toBeFocused();
+  expect((await saved(page, "Export as CSV")).text).toMatch(/\r\nZoë <b>,.*Z,1,0,2\.5,4,0,0,7\.5,,Three,,'=Two of them overlap\.\r\n$/);
+});
+
+test("spreadsheets, web pages and a slow hand-in are graded together", async ({ page, playground }) => {
+  const linkOf = async (name: string, script = solutions[0]): Promise<string> =>
+    `https://raft.example/${await handInOf(given, { name, scripts: [[script]] })}`;
+  const [ada, bo, cy, di] = [await linkOf("Ada"), await linkOf("Bo", "crash S5"), await linkOf("Cy"), await linkOf("Di")];
+  const slow = await handInOf(given, { name: "Aaron", scripts: [["crash S5"]], extraSteps: 10n ** 9n });
+  const zip = await zipOf({
+    "Aaron_1_assignsubmission_file_/a.txt": slow,
+    "Cy_2_assignsubmission_onlinetext_/onlinetext.html": `<p><a href="${cy}">${cy.slice(0, 60)}…</a></p>`,
+    "Di_3_assignsubmission_file_/a.docx": await zipOf({
+      "[Content_Types].xml": "<Types/>",
+      "word/document.xml": `<w:p xmlns:w="w"><w:r><w:t>${di.slice(0, 99)}</w:t></w:r><w:r><w:t>${di.slice(99)}</w:t></w:r></w:p>`,
+    }),
+    "form.xlsx": await zipOf({
+      "[Content_Types].xml": "<Types/>",
+      "xl/sharedStrings.xml": `<sst><si><t>ada@uni.example</t></si><si><t>${ada}</t></si></sst>`,
+      "xl/worksheets/sheet1.xml": `<sheetData><row><c t="s"><v>0</v></c><c t="s"><v>1</v></c></row><row><c t="inlineStr"><is><t>${bo}</t></is></c></row></sheetData>`,
+    }),
+  });
+  await openOwnLesson(page);
+  await playground.button("Share").click();
+  await playground.button("Grade hand-ins").click();
+  await expect(playground.button("Choose files…")).toBeVisible();
+  await page
+    .getByRole("main")
+    .locator("input[type=file]")
+    .setInputFiles({ name: "all.zip", mimeType: "", buffer: Buffer.from(zip) });
+  await expect(page.getByRole("rowheader")).toHaveText([/^Aaron/, /^Ada\s*ada@uni.example/, /^Bo/, /^Cy/, /^Di/]);
+  await expect(page.getByRole("button", { name: "Task 1: right, 4 points, identical in 2 other hand-ins" })).toHaveCount(3);
+  await expect(rowOf(page, "Bo").getByRole("button", { name: /^Task 1: wrong/ })).toBeVisible();
+  await expect(page.getByRole("progressbar", { name: /4 of 5 hand-ins/ })).toBeVisible();
+  await playground.button("Remove the row of Aaron").click();
+  await expect(page.getByText("4 hand-ins are judged.")).toBeVisible();
+});
+
+test("a solution of a task that the student has made easier is not green, and a damaged link replaces its verdict", async ({
+  page,
+  playground,
+  otherBrowser,
+}) => {
+  const student = new Playground(await otherBrowser());
+  await student.page.goto(`./${lessonLink(homework.replace("check two stores lead", "check S5 is down"))}/4`);
+  await expect(student.button("wait")).toBeEnabled();
+  await student.order("crash S5");
+  await student.button("Hand in…").click();
+  const solution = await student.page.getByLabel("Link to your solution").inputValue();
+
+  await page.goto(solution);
+  await expect(page.getByText("Not judged.")).toBeVisible();
+  await openOwnLesson(page);
+  await page.goto(solution);
+  await expect(page.getByText("Not solved.")).toBeVisible();
+  await expect(page.getByText("Task 1 of your lesson “Week 3”")).toBeVisible();
+  await expect(page.getByText("check two stores lead")).toBeVisible();
+  await page.goto(solution.slice(0, -20));
+  await expect(page.getByRole("main").getByRole("alert")).toContainText("This link is cut off or damaged.");
+  await expect(page.getByText("Not solved.")).toHaveCount(0);
+
+  await playground.button("Simulation").click();
+  await drop(page, [{ name: "solution.txt", text: solution }]);
+  await expect(playground.notices).toContainText("Students have handed this in.");
+});
