@@ -55,7 +55,7 @@
 
   li {
     display: grid;
-    grid-template-columns: 5.5rem 1fr;
+    grid-template-columns: 6rem 1fr;
     gap: 0.6rem;
     align-items: baseline;
   }

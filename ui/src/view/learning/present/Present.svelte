@@ -64,6 +64,11 @@
   const compared = $derived(contributions.of("compared"));
   const OwnQuestion = $derived(contributions.of("slideQuestion"));
   const { step } = $derived(learn);
+  /** After a link, the steps on the way to a slide pass unseen. */
+  const wanted = $derived.by(() => {
+    const target = learn.player && learn.lesson?.steps[learn.player.target];
+    return target?.isSlide ? target : step;
+  });
 
   // The caption.
   const noticesBefore = notices.all;
@@ -84,7 +89,7 @@
   });
   /** Where the words of a step go: alone on the slide, beside the stage if they are too much for a caption, or else above it. */
   const words = $derived.by(() => {
-    if (step?.isSlide) return "alone";
+    if (wanted?.isSlide) return "alone";
     if (!step || lessonText === null) return "above";
     const [first, ...others] = parseBlocks(step.text);
     const isParagraph = typeof first === "object" && first.tag === "p" && others.length === 0 && !step.text.includes("![");
@@ -228,7 +233,7 @@
     </div>
   {/if}
   {#if words !== "above"}
-    {#key step}<SlideWords isAlone={words === "alone"}>{@render asked()}</SlideWords>{/key}
+    {#key wanted}<SlideWords step={wanted!} children={wanted === step ? asked : undefined} />{/key}
   {/if}
   {#if words !== "alone"}
     <LazyComponent onlyWhenWanted wanted={presenting.showsRule} load={() => import("./SlideRule.svelte")} />

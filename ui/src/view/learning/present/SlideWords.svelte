@@ -1,22 +1,23 @@
 <!-- The words of a step that are more than a caption: a title, lists, tables and pictures, with the step's question below them. -->
 <script lang="ts">
   import type { Snippet } from "svelte";
+  import type { Step } from "../../../lesson/lesson";
   import { feedbackTo } from "../../../lesson/stepFocus";
   import { learn } from "../lessons/learn.svelte";
   import LessonText from "../lessons/LessonText.svelte";
   import { fitFont } from "./fitFont";
 
-  /** isAlone: the slide has no stage. children: the question, the state of the task, or the notes. */
-  const { isAlone, children }: { isAlone: boolean; children: Snippet } = $props();
+  /** children: the question, the state of the task, or the notes, once the lesson has reached the step. */
+  const { step, children }: { step: Step; children?: Snippet } = $props();
 
-  const { step } = $derived(learn);
-  const feedback = $derived(step && learn.player ? feedbackTo(step, learn.player.chosen) : "");
+  const isAlone = $derived(step.isSlide);
+  const feedback = $derived(children ? feedbackTo(step, learn.player?.chosen ?? null) : "");
 </script>
 
 <div class={["words", { alone: isAlone }]} {@attach fitFont(isAlone ? 1.6 : 1.3)}>
-  <LessonText text={step?.text ?? ""} isSlide linked={!isAlone} onButton={!isAlone} />
+  <LessonText text={step.text} isSlide linked={!isAlone} onButton={!isAlone} />
   <div class="aside">
-    {@render children()}
+    {@render children?.()}
     {#if feedback}<p role="status"><LessonText text={feedback} onButton /></p>{/if}
   </div>
 </div>
@@ -28,7 +29,7 @@
     grid-area: words;
     justify-content: safe center;
     gap: 0.6em;
-    margin: 0.4rem 0.3rem;
+    margin: 0.4rem 0.8rem 0.4rem 0.3rem;
     contain: size;
     line-height: 1.3;
     overflow-wrap: break-word;
