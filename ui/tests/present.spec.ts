@@ -119,6 +119,55 @@ for (const stores of [3, 9]) {
   });
 }
 
+test("words get the whole slide, or stand beside the stage if something happens", async ({ page }) => {
+  const list = "- The leader appends the command.\n- A majority saves it.\n- The leader answers.";
+  const table = `| property | means |\n|---|---|\n${"| Election Safety | No term has two leaders. |\n".repeat(4)}`;
+  const steps = [
+    `## Words\n\n${list}\n\n${table}`,
+    `${list}\n\n${table}\n~~~scene\nuntil a store leads\nput city Kyoto\n1 s\n~~~`,
+    "## Choose\n\nThink.\n\n## How many?\n\n- [x] Three\n  That is a majority.\n- [ ] Two",
+    "## Write\n\nThink again.\n\n## Why three?\n\n~~~\nfree text\n~~~",
+    "S1 crashes.\n\n~~~\ncrash S1\n~~~",
+  ];
+  await page.goto("./?present");
+  await caption(page).getByText("No store leads.").waitFor();
+  await drop(page, [{ name: "mine.md", text: `# Mine\n\nAll of it.\n\n${steps.join("\n\n---\n\n")}` }]);
+  const stores = page.locator("[data-store-id]");
+  await expect(caption(page)).toHaveText("Words");
+  await expect(stores).toHaveCount(0);
+  expect(await page.evaluate(slideProblems)).toEqual([]);
+
+  await page.keyboard.press("PageDown");
+  await expect(stores).toHaveCount(5);
+  expect(await page.evaluate(slideProblems)).toEqual([]);
+  await expect(page.getByRole("cell", { name: "Election Safety" }).last()).toBeInViewport({ ratio: 1 });
+  await expect(page.getByRole("main").getByRole("listitem").first()).toHaveCSS("text-align", /^(start|left)$/);
+
+  expect(await press(page)).toBe("Choose");
+  await press(page);
+  await expect(page.getByRole("main").getByText("That is a majority.")).toBeVisible();
+  await press(page);
+  await expect(page.getByRole("heading", { name: "Why three?" })).toBeVisible();
+  await expect(stores).toHaveCount(0);
+  expect(await press(page)).toBe("S1 crashes.");
+  await expect(stores).toHaveCount(5);
+});
+
+test("the lecture shows its pictures, and its links skip parts", async ({ page }) => {
+  await page.goto("./?present#learn/lecture/2");
+  await expect(page.getByRole("img", { name: /^Three servers/ })).toHaveJSProperty("naturalWidth", 720);
+  expect(await page.evaluate(slideProblems)).toEqual([]);
+  await press(page, "PageUp");
+  await page.getByRole("link", { name: /^Figure 7/ }).click();
+  await page.getByRole("link", { name: "continue with part 6" }).click();
+  await expect(caption(page)).toHaveText("6. Figure 8: the commit rule");
+  expect(await page.evaluate(slideProblems)).toEqual([]);
+  expect(await press(page)).toMatch(/^\(a\) S1 leads term 1/);
+  for (let step = 37; step > 31; step--) await press(page, "PageUp");
+  await expect(caption(page)).toHaveText(/^S4 and S5 refuse S2/);
+  await expect(page.locator("[data-store-id]")).toHaveCount(5);
+});
+
 test("the logs of etcd are told from moment to moment", async ({ playground, page }) => {
   await playground.open();
   await drop(page, etcdLogs("leader-killed", ["m1", "m2", "m3"]));
@@ -145,6 +194,27 @@ withServer.describe("with a server", () => {
     }
     await expect(button(page, /on the stage, down/)).toBeVisible();
     await expect(page.getByRole("main").getByText(/ behind$/)).toBeVisible();
+  });
+
+  withServer("the plan opens a part of the lecture, and phones follow its slides", async ({ device }) => {
+    const teacher = await device({ viewport: projector });
+    await teacher.goto("./");
+    const code = await openClass(teacher);
+    const phone = await device({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
+    await phone.goto(`./#class=${code}`);
+    await button(teacher, "Tools").click();
+    await teacher.getByText("A lecture of 80 or 45 minutes").click();
+    await expect(teacher.getByText("(skip it for 45 minutes)")).toHaveCount(4);
+    await button(teacher, "1. Replicated state machines").click();
+    await button(teacher, "Close").click();
+    await expect(phone.getByRole("img", { name: /^Three servers/ })).toBeInViewport();
+    await teacher.keyboard.press("f");
+    await expect(caption(teacher)).toHaveText("1. Replicated state machines");
+    await press(teacher);
+    await answers(phone).last().click();
+    await teacher.getByRole("main").getByText("1 has answered").waitFor();
+    await press(teacher);
+    await expect(answers(teacher).last()).toHaveText(/1$/);
   });
 
   withServer("phones get the caption and the logs, and the slide shows the votes", async ({ device }) => {

@@ -17,7 +17,7 @@ const clicksMax = 14;
 /** The fullest slides, by screen: two runs, two sets of voters, and the inside of a store. */
 const sample: Record<string, string[]> = {
   "1024 en": ["07-healthy-leader", "Two majorities"],
-  "1280 zh-CN": ["26-deposed-leader", "Waiting for the sync"],
+  "1280 zh-CN": ["lecture-homework", "26-deposed-leader", "Waiting for the sync"],
 };
 
 /** Adds the slide's problems to a list, and keeps a picture of them. */

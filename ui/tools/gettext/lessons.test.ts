@@ -8,6 +8,7 @@ import { nameOf } from "../../src/lesson/mentions";
 import { parseLesson, parseTranslatedLesson } from "../../src/lesson/parseLesson";
 import { parseBlocks, plainText } from "../../src/lesson/richText";
 import { namedIn, writtenInLesson } from "../../src/lesson/stepFocus";
+import { readLesson } from "../lessons/lessonFiles";
 import { readCatalog, readLessons } from "./catalogs";
 import { listFile, matchTranslation, originalsFolder } from "./lessons";
 
@@ -18,42 +19,47 @@ afterEach(() => activate(english));
 
 const withoutTexts = ({ steps, mistakes }: Lesson) => ({
   mistakes,
-  steps: steps.map(({ notes, question, task, button, ...step }) => ({
+  steps: steps.map(({ notes, question, prompt, task, button, ...step }) => ({
     ...step,
     text: "",
     button: button !== "",
+    prompt: prompt !== null,
     notes: notes.map(isForTeachers),
     right: question?.answers.map(({ right }) => right),
     task: task && { ...task, hints: task.hints.length, failures: task.failures.map((failure) => ({ ...failure, reason: "" })) },
   })),
 });
 
-test.each(lessons)("$file in Chinese plays as the original does, and names the same things and commands", ({ file, original, texts }) => {
-  activate(chinese);
-  const [lesson, translated] = [parseLesson(read(file)), parseTranslatedLesson(read(file))];
-  expect(withoutTexts(translated)).toEqual(withoutTexts(lesson));
-  for (const { text } of translated.steps) expect(text).toMatch(/\p{sc=Han}/u);
-  const code = (text: string) => [...new Set(text.match(/`[^`]*`/g))].sort();
-  const named = (text: string) => [
-    ...new Set(namedIn([text], lesson, writtenInLesson(lesson)).map((thing) => nameOf(thing).replace(/ of .*/, ""))),
-  ];
-  for (const [at, { text }] of original.entries()) {
-    expect.soft(code(texts[at]), texts[at]).toEqual(code(text));
-    expect
-      .soft(
-        named(texts[at])
-          .filter((name) => !name.startsWith("S"))
-          .sort(),
-        texts[at],
-      )
-      .toEqual(
-        named(text)
-          .filter((name) => !name.startsWith("S"))
-          .sort(),
-      );
-    expect.soft(plainText(parseBlocks(texts[at])), "emphasis").not.toContain("*");
-  }
-});
+test.each(lessons)(
+  "$file in Chinese plays as the original does, and names the same things and commands",
+  async ({ file, original, texts }) => {
+    await readLesson(join(originalsFolder, file));
+    activate(chinese);
+    const [lesson, translated] = [parseLesson(read(file)), parseTranslatedLesson(read(file))];
+    expect(withoutTexts(translated)).toEqual(withoutTexts(lesson));
+    for (const { text } of translated.steps) expect(text).toMatch(/\p{sc=Han}/u);
+    const code = (text: string) => [...new Set(text.match(/`[^`]*`/g))].sort();
+    const named = (text: string) => [
+      ...new Set(namedIn([text], lesson, writtenInLesson(lesson)).map((thing) => nameOf(thing).replace(/ of .*/, ""))),
+    ];
+    for (const [at, { text }] of original.entries()) {
+      expect.soft(code(texts[at]), texts[at]).toEqual(code(text));
+      expect
+        .soft(
+          named(texts[at])
+            .filter((name) => !name.startsWith("S"))
+            .sort(),
+          texts[at],
+        )
+        .toEqual(
+          named(text)
+            .filter((name) => !name.startsWith("S"))
+            .sort(),
+        );
+      expect.soft(plainText(parseBlocks(texts[at])), "emphasis").not.toContain("*");
+    }
+  },
+);
 
 test("the Chinese list has the titles of the Chinese lessons", () => {
   activate(chinese);

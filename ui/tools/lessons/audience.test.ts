@@ -1,22 +1,32 @@
 /** What an audience sees: nothing that answers an open question, and no caption or cell that it has to guess at. */
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { parseLesson } from "../../src/lesson/parseLesson";
 import { asksAboutCommit } from "../../src/lesson/stepFocus";
 import { readLogs } from "../../src/model/logTable/storeLogs";
 import { eventsOfEventLog, MomentReader } from "../../src/model/words/moments/moments";
 import { describeSituation } from "../../src/model/words/moments/situation";
 import { layoutSlideTable } from "../../src/view/pictures/logTable/slideTable";
 import { layoutTable } from "../../src/view/pictures/logTable/tableLayout";
+import { readLesson } from "./lessonFiles";
 import { playLesson, simulate } from "./simulatedRun";
 
 const folder = "public/lessons/en/";
 const read = (file: string): string => readFileSync(folder + file, "utf8");
 
-it("hides commits for the questions that ask about them, and only until the answer", () => {
-  const steps = readdirSync(folder).flatMap((file) => parseLesson(read(file)).steps.map((step) => ({ file, step })));
+it("hides commits for the questions that ask about them, and only until the answer", async () => {
+  const files = readdirSync(folder).filter((file) => file.endsWith(".md"));
+  const lessons = await Promise.all(files.map((file) => readLesson(folder + file)));
+  const steps = lessons.flatMap((lesson, at) => lesson.steps.flatMap((step) => (step.isSlide ? [] : { file: files[at], step })));
   const hiding = (chosen: number[] | null): string[] => steps.filter(({ step }) => asksAboutCommit(step, chosen)).map(({ file }) => file);
-  expect(hiding(null)).toEqual(["10-who-has-what.md", "11-who-knows.md", "12-figure-8.md", "21-new-member.md", "22-two-majorities.md"]);
+  expect(hiding(null)).toEqual([
+    "10-who-has-what.md",
+    "11-who-knows.md",
+    "12-figure-8.md",
+    "21-new-member.md",
+    "22-two-majorities.md",
+    "lecture.md",
+    "lecture.md",
+  ]);
   expect(hiding([0])).toEqual([]);
 });
 

@@ -13,7 +13,9 @@ beforeAll(async () => {
 });
 
 const folder = new URL("../../public/lessons/en/", import.meta.url);
-const tasks = readdirSync(folder).flatMap((file) => {
+/** Students do the homework without buttons, and without hints that name commands. lecture.test.ts has its tasks. */
+const files = readdirSync(folder).filter((file) => file.endsWith(".md") && file !== "lecture-homework.md");
+const tasks = files.flatMap((file) => {
   const lesson = parseLesson(readFileSync(new URL(file, folder), "utf8"));
   return lesson.steps.flatMap(({ task }, at) => (task ? { file, lesson, task, at } : []));
 });
