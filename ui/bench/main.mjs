@@ -2,7 +2,8 @@
  *  table with the medians of several rounds. Flags select parts: --logs for the page with the table of logs open, --slow for
  *  playback on a slow processor, --jumps for going to any instant of a long run, --first for a first visit on a slow network,
  *  --long for a long session, --present for Present, --map for the map of a live cluster, --given for given logs, --find for the search,
- *  --rules for the panel of rules, --step for Step, --work for saving and Your runs, --page for the rest.
+ *  --rules for the panel of rules, --step for Step, --work for saving and Your runs, --grade for grading homework,
+ *  --page for the rest.
  *  If RAFTPLAY_BEFORE names the program of another commit, --turns compares playback and the first click with it, and --rules playback
  *  and simulation. */
 import { chromium } from "@playwright/test";
@@ -12,6 +13,7 @@ import { commonArgs, executablePath } from "../chromium.js";
 import { addressedLesson, firstMinute, firstMinuteInChinese, firstVisit } from "./firstVisit.mjs";
 import { measureFind } from "./find.mjs";
 import { measureGivenLogs } from "./givenLogs.mjs";
+import { measureGrading } from "./grading.mjs";
 import { measureLongSession } from "./longSession.mjs";
 import { measureMap } from "./manyRegions.mjs";
 import { reducerSpeeds } from "./reducer.mjs";
@@ -174,6 +176,7 @@ try {
   if (wants("rules")) await measureRulesInTurns(browser, url, process.env.RAFTPLAY_BEFORE);
   if (wants("map")) await measureMap(browser, port + 1);
   if (wants("work")) await measureWork(browser, url, rounds);
+  if (wants("grade")) await measureGrading(browser, url);
   if (wants("long")) await measureLongSession(browser, url);
 } finally {
   await browser.close();

@@ -7,16 +7,19 @@ import { read, whileTimePasses } from "./clock";
 import { lessonLink } from "./lessonLink";
 import { drop, expect, Playground, test, violations } from "./playground";
 
-// The page's code imports files that only Vite can load.
-const { given, handInOf, homework, solutions, zipOf } = (await runnerImport<typeof HandIns>("./tools/testing/handIns.ts")).module;
+let fixtures: typeof HandIns;
+test.beforeAll(async () => {
+  // The page's code imports files that only Vite can load.
+  fixtures = (await runnerImport<typeof HandIns>("./tools/testing/handIns.ts")).module;
+});
 
 const card = (page: Page): Locator => page.getByRole("region", { name: "Lesson", exact: true });
 const rowOf = (page: Page, name: string): Locator => page.getByRole("row").filter({ has: page.getByRole("rowheader", { name }) });
 
-async function openOwnLesson(page: Page, text = homework): Promise<void> {
+async function openOwnLesson(page: Page): Promise<void> {
   await page.goto("./#learn");
   await expect(page.getByRole("heading", { name: "Learn Raft" })).toBeVisible();
-  await drop(page, [{ name: "week 3.md", text }]);
+  await drop(page, [{ name: "week 3.md", text: fixtures.homework }]);
   await expect(card(page)).toContainText("S1 leads.");
 }
 
@@ -104,6 +107,7 @@ test("a student does the homework on two days, and the teacher grades the file",
 });
 
 test("spreadsheets, web pages and a slow hand-in are graded together", async ({ page, playground }) => {
+  const { given, handInOf, solutions, zipOf } = fixtures;
   const linkOf = async (name: string, script = solutions[0]): Promise<string> =>
     `https://raft.example/${await handInOf(given, { name, scripts: [[script]] })}`;
   const [ada, bo, cy, di] = [await linkOf("Ada"), await linkOf("Bo", "crash S5"), await linkOf("Cy"), await linkOf("Di")];
@@ -143,7 +147,7 @@ test("a solution of a task that the student has made easier is not green, and a 
   otherBrowser,
 }) => {
   const student = new Playground(await otherBrowser());
-  await student.page.goto(`./${lessonLink(homework.replace("check two stores lead", "check S5 is down"))}/4`);
+  await student.page.goto(`./${lessonLink(fixtures.homework.replace("check two stores lead", "check S5 is down"))}/4`);
   await expect(student.button("wait")).toBeEnabled();
   await student.order("crash S5");
   await student.button("Hand in…").click();

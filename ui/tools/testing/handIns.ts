@@ -140,10 +140,9 @@ export interface Student {
   readonly extraSteps?: bigint;
 }
 
-let core: Promise<WasmCluster> | undefined;
+export const cluster = await WasmCluster.start(new URL("../../build/", import.meta.url));
 
 export async function attemptAt(text: string, step: number, script: string): Promise<Attempt> {
-  const cluster = await (core ??= WasmCluster.start(new URL("../../build/", import.meta.url)));
   const player = new LessonPlayer(parseLesson(text), cluster, () => {}, { instantly: true });
   cluster.onWatchMet = (met) => player.watchMet(met);
   await player.start(step);

@@ -284,6 +284,23 @@ test("a reader who has gone back to before the task cannot act there", async () 
   expect(player.admit(...actions)?.()).toContain("before the task began");
 });
 
+test("while an earlier attempt comes back, a command is refused on the way to the task, and counted at it", async () => {
+  const source = lessonWith("check S2 and S3 are down\nat most 2 commands");
+  const earlier = await attemptWith("crash S2", source);
+  const player = new LessonPlayer(parseLesson(source), cluster, () => {});
+  const crash = (store: string) => {
+    const [action] = player.parse(`crash ${store}`).actions;
+    return { action, act: () => player.act(action, () => cluster.send({ case: "act", value: { action } })) };
+  };
+  const [s3, s4] = [crash("S3"), crash("S4")];
+  const acted = new Promise((resolve) => (player.earlierAttempt = async () => (resolve(Promise.all([s3.act(), s4.act()])), earlier)));
+  cluster.onWatchMet = (met) => player.watchMet(met);
+  void player.start(1);
+  expect(player.admit(s3.action)?.()).toContain("on its way to this step");
+  await acted;
+  expect(player).toMatchObject({ solved: true, actions: 2, actionsToSolve: 2 });
+});
+
 test("a resumed attempt has its commands counted, and can still be solved or started again", async () => {
   const source = lessonWith("check S2 and S3 are down\nat most 2 commands");
   const attempt = await attemptWith("crash S2\n0.2 s", source);

@@ -20,10 +20,15 @@ export interface Received {
 }
 
 const senderLengthMax = 100;
+/** Of a file. */
+const linksMax = 5000;
+/** Of a file that a single student has sent. */
+const ownLinksMax = 100;
 const unpackedBytesMax = 4 << 20;
 
 /** Mail programs escape a link, wrap it, and quote its lines. What follows the end of a packed text does no harm. */
 const linkPattern = /(?:#|%(?:25)?23)(handin|solution)(?:=|%(?:25)?3D)([\w—-]*)(?=((?:[ \t]*\r?\n[> \t]*[\w—-]+)*))/gi;
+const linkStart = /(?:#|23)(?:handin|solution)/i;
 const anyAddress = /\S*(?:https?:\/\/|#\w+=)[^\s,;"]*/g;
 /** Moodle's "Ada Lovelace_1234_assignsubmission_file", and Canvas's "lovelaceada_LATE_1234_5678_name.txt". */
 const account = /(?:^|\/)([^/]+?)_(?:LATE_)?(\d+)_(?:assignsubmission|\d+_|(?:text|link)\.html)/;
@@ -53,6 +58,10 @@ async function findInText(found: FoundText, owner: Pick<Received, "sender" | "se
   const { path } = found;
   const text = "text" in found ? withoutQuotedPrintable(found.text) : "";
   const links: (Received & { readonly content: string; readonly start: string; readonly isWhole: boolean })[] = [];
+  const limit = owner ? ownLinksMax : linksMax;
+  if (text.split(linkStart, limit + 2).length > limit + 1) {
+    return findInText({ path, problem: msg("{file} has more than the limit of {limit} links.", { limit }) }, owner);
+  }
   for (const { 1: word, 2: first, 3: wrapped, index } of text.matchAll(linkPattern)) {
     const start = `#${word.toLowerCase()}=${first}`.replaceAll("—", "--");
     const link = start + wrapped.replace(/[\s>]/g, "").replaceAll("—", "--");
@@ -87,7 +96,8 @@ export async function findHandIns(files: readonly File[], onFile: () => void = (
   const texts: FoundText[] = [];
   for (const file of files.filter(({ name }) => !isClutter.test(name))) {
     for await (const found of readTexts(file.name, file)) {
-      texts.push(found);
+      // Whatever else was dropped may be large.
+      texts.push("text" in found && !linkStart.test(withoutQuotedPrintable(found.text)) ? { ...found, text: "" } : found);
       onFile();
     }
   }
@@ -103,6 +113,10 @@ export async function findHandIns(files: readonly File[], onFile: () => void = (
     return name ? { sender: name, senderId: `${name} ${number}` } : isStudents(folder) ? { sender: own, senderId: folder } : null;
   };
   const received = new Map<string, Received>();
-  for (const found of texts) for (const each of await findInText(found, ownerOf(found.path))) received.set(each.id, each);
+  for (const found of texts) {
+    const { path } = found;
+    const unreadable = (): Promise<Received[]> => findInText({ path, problem: msg("{file} could not be read.") }, ownerOf(path));
+    for (const each of await findInText(found, ownerOf(path)).catch(unreadable)) received.set(each.id, each);
+  }
   return [...received.values()];
 }

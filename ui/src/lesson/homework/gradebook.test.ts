@@ -1,6 +1,5 @@
 import { beforeAll, expect, test } from "vitest";
-import { WasmCluster } from "../../../tools/lessons/wasmCluster";
-import { attemptAt, given, handInOf, homework, solutions, zipOf, type Student } from "../../../tools/testing/handIns";
+import { attemptAt, cluster, given, handInOf, homework, solutions, zipOf, type Student } from "../../../tools/testing/handIns";
 import { encodeHandIn } from "../handIn/handInLink";
 import { judgeHandIn } from "../handIn/judgeHandIn";
 import { packText } from "../lessonLink";
@@ -16,10 +15,8 @@ const ada: Student = {
   scripts: [["crash S5\n1 s", solutions[0]], [solutions[1]], [solutions[2]]],
 };
 
-let cluster: WasmCluster;
 let link: string;
 beforeAll(async () => {
-  cluster = await WasmCluster.start(new URL("../../../build/", import.meta.url));
   link = site + (await handInOf(given, ada));
 });
 
@@ -87,6 +84,7 @@ test("each damaged, foreign and second hand-in in Moodle's zip file has a row", 
     [`${folder("Gus Forger")}/a.txt`]: `#handin=${await packText('{"title":"Week 3","name":"Gus","questions":"x","tasks":[{}]}')}`,
     [`${folder("Hal")}/inner.zip`]: await zipOf({ "a.txt": await handInOf(given, { name: "Hal" }) }),
     [`${folder("Ida")}/inner.zip`]: (await zipOf({ "a.txt": link })).slice(0, 200),
+    [`${folder("Jo")}/a.txt`]: "#handin=a ".repeat(100_000),
     "__MACOSX/._a.txt": "x",
   });
   expect((await grade({ "all.zip": zip })).table.map(({ name, notes }) => `${name}: ${notes}`)).toEqual([
@@ -99,6 +97,7 @@ test("each damaged, foreign and second hand-in in Moodle's zip file has a row", 
     expect.stringMatching(/^Gus Forger: This link is cut off or damaged/),
     "Hal: ",
     expect.stringMatching(/^Ida: inner.zip is a damaged zip/),
+    "Jo: a.txt has more than the limit of 100 links.",
   ]);
 });
 

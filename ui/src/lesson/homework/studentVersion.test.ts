@@ -1,19 +1,13 @@
 import { readdirSync, readFileSync } from "node:fs";
-import { beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { readLesson } from "../../../tools/lessons/lessonFiles";
-import { WasmCluster } from "../../../tools/lessons/wasmCluster";
-import { homework } from "../../../tools/testing/handIns";
+import { cluster, homework } from "../../../tools/testing/handIns";
 import { checkLesson } from "../checkLesson";
 import { LessonPlayer } from "../lessonPlayer";
 import { offeredCommands } from "../offeredCommands";
 import { parseLesson } from "../parseLesson";
 import { exercisesOf } from "./exercises";
 import { studentVersion } from "./studentVersion";
-
-let cluster: WasmCluster;
-beforeAll(async () => {
-  cluster = await WasmCluster.start(new URL("../../../build/", import.meta.url));
-});
 
 test("homework has nothing of the answers and solutions, and is without a mistake", async () => {
   const { text, hintsLeftOut, mistakes } = studentVersion(homework);

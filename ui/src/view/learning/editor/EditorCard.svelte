@@ -76,15 +76,6 @@
     <button class="btn" type="button" disabled={isFixed} onclick={() => editor.edit(addFreeText)}>{t("Add free text")}</button>
     <button class="btn" type="button" disabled={total === 0} onclick={() => (asksForTask = true)}>{t("Add a task…")}</button>
     <button class="btn" type="button" disabled={total === 0} onclick={() => editor.edit(addStep)}>{t("Add a step")}</button>
-    <button
-      class="btn"
-      type="button"
-      disabled={total < 2 || isFixed}
-      title={lesson.steps.at(step + 1)?.scene === null ? t("What happens in it moves to the next step") : undefined}
-      onclick={() => editor.edit(removeStep)}
-    >
-      {t("Remove the step")}
-    </button>
   </div>
   <SourceField
     bind:this={field}
@@ -134,6 +125,15 @@
       <ChevronRight aria-hidden="true" />
     </button>
     {#if total > 0}<span class="muted">{t("The stage shows step {number} of {total}.", { number: step + 1, total })}</span>{/if}
+    <button
+      class="btn remove"
+      type="button"
+      disabled={total < 2 || isFixed}
+      title={lesson.steps.at(step + 1)?.scene === null ? t("What happens in it moves to the next step") : undefined}
+      onclick={() => editor.edit(removeStep)}
+    >
+      {t("Remove the step")}
+    </button>
   </div>
 </div>
 
@@ -142,7 +142,7 @@
 <style>
   .editor {
     display: grid;
-    grid-template: auto auto minmax(6rem, 1fr) fit-content(45%) auto / minmax(0, 1fr);
+    grid-template: auto auto minmax(6rem, 1fr) fit-content(36%) auto / minmax(0, 1fr);
     height: 100%;
   }
 
@@ -176,6 +176,10 @@
     font-size: 1.1rem;
     letter-spacing: 0;
     white-space: nowrap;
+  }
+
+  .remove {
+    margin-left: auto;
   }
 
   .storage {

@@ -47,7 +47,7 @@
 <tr>
   <th scope="row" title={printable(path)}>
     <bdi>{name}</bdi>
-    <bdi class="muted from">{printable(sender && sender !== row.name ? sender : path)}</bdi>
+    <bdi class="muted from">{printable(sender && sender !== row.name ? sender : path.replace(/.*\//s, ""))}</bdi>
   </th>
   {#each grades as grade, at (at)}
     {const { state, points } = $derived(grade)}
@@ -95,7 +95,13 @@
   th,
   td {
     padding: 0.2rem 0.5rem;
+    font: inherit;
     text-align: left;
+    vertical-align: middle;
+  }
+
+  th {
+    color: var(--text);
   }
 
   th bdi {

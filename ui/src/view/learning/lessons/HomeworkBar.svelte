@@ -148,8 +148,7 @@
   }
 
   .bar {
-    padding: 0.4rem 1.3rem;
-    border-top: 1px solid var(--line);
+    margin-block: -0.3rem 0.5rem;
   }
 
   .bar :global(+ dialog) {
@@ -171,11 +170,5 @@
     width: 1em;
     height: 1em;
     vertical-align: -0.15em;
-  }
-
-  @media (max-width: 860px), (max-height: 520px) {
-    .bar {
-      padding: 0.2rem 0.9rem;
-    }
   }
 </style>

@@ -98,6 +98,9 @@
     </nav>
     {#if learn.isFromStranger}<p class="note origin">{t("This lesson comes from a link. Its sender wrote it, not raftplay.")}</p>{/if}
     <h2><LessonText text={title} inline /></h2>
+    <LazyComponent onlyWhenWanted wanted={isHomework} load={() => import("./HomeworkBar.svelte")}>
+      {#snippet children(HomeworkBar)}{#if learn.answers}<HomeworkBar answers={learn.answers} />{/if}{/snippet}
+    </LazyComponent>
     {#if !learn.player || !step}
       {#if learn.error}<p class="mistake" role="alert">{learn.error}</p>{:else}<p class="muted">{t("The cluster is starting…")}</p>{/if}
     {:else}
@@ -157,9 +160,6 @@
     {#if learn.player.wandered && !step.task}
       <p class="wandered">{t("You have tried something of your own.")} <button class="as-link" type="button" onclick={() => void learn.player?.returnToLesson()}>{t("Back to the lesson")}</button></p>
     {/if}
-    <LazyComponent onlyWhenWanted wanted={isHomework} load={() => import("./HomeworkBar.svelte")}>
-      {#snippet children(HomeworkBar)}{#if learn.answers}<HomeworkBar answers={learn.answers} />{/if}{/snippet}
-    </LazyComponent>
     <footer>
       <button class="btn" type="button" disabled={learn.starting || learn.player.stepIndex === 0} onclick={() => void learn.back()}>{tc("previous step of a lesson", "Back")}</button>
       {#if classVote && !isHomework && waitsForAnswer && !learn.player.running}

@@ -1,8 +1,8 @@
 /** The ways from a teacher's lesson to its grading. */
 import { t } from "../../../i18n";
-import { exercisesOf, titleOf } from "../../../lesson/homework/exercises";
+import { exercisesOf, titleOf, type Exercise } from "../../../lesson/homework/exercises";
 import type { Received } from "../../../lesson/homework/findHandIns";
-import { listGradings, receivedIn, withReceived, type GradingItem, type StoredGrading } from "../../../lesson/homework/storedHomework";
+import { listGradings, receivedIn, withReceived, type GradingItem } from "../../../lesson/homework/storedHomework";
 import { teacherVersion } from "../../../lesson/homework/studentVersion";
 import { parseLesson } from "../../../lesson/parseLesson";
 import { Item } from "../../../source/work/work";
@@ -11,21 +11,22 @@ import { notices } from "../../session/notices.svelte";
 
 /**
  * Saves a lesson for grading, with some more hand-ins, and resolves with the id. A lesson with the title and an exercise of an earlier one
- * is a new version of that.
+ * is a new version of that, and takes over its hand-ins and points. If its tasks differ, the earlier one stays, because students may have it.
  */
 export async function keepGrading(source: string, received: readonly Received[] = []): Promise<string> {
   const text = teacherVersion(source);
   const lesson = parseLesson(text);
-  const [title, keys] = [titleOf(lesson), exercisesOf(lesson).map(({ key }) => key)];
-  const isEarlier = (value: StoredGrading): boolean =>
-    value.title === title && exercisesOf(parseLesson(value.text)).some(({ key }) => keys.includes(key));
-  const earlier = (await listGradings()).find(({ value }) => isEarlier(value));
-  const item: GradingItem = (earlier && (await Item.open("grading", earlier.id))) ?? new Item("grading");
+  const [title, own] = [titleOf(lesson), exercisesOf(lesson)];
+  const tasksOf = (exercises: readonly Exercise[]): string => exercises.flatMap(({ kind, key }) => (kind === "task" ? key : [])).join();
+  const versions = (await listGradings())
+    .flatMap(({ id, value }) => (value.title === title ? { id, exercises: exercisesOf(parseLesson(value.text)) } : []))
+    .filter(({ exercises }) => exercises.some(({ key }) => own.some((exercise) => exercise.key === key)));
+  const same = versions.find(({ exercises }) => tasksOf(exercises) === tasksOf(own));
+  const earlier: GradingItem | null = versions.length > 0 ? await Item.open("grading", (same ?? versions[0]).id) : null;
+  const item: GradingItem = (same && earlier) ?? new Item("grading");
   if (item.entry?.value.text !== text || received.length > 0) {
-    await item.save(
-      { title, text, marks: item.entry?.value.marks ?? [] },
-      { isChange: true, body: withReceived(receivedIn(item), received) },
-    );
+    const body = withReceived(earlier ? receivedIn(earlier) : [], received);
+    await item.save({ title, text, marks: earlier?.entry!.value.marks ?? [] }, { isChange: true, body });
   }
   return item.id;
 }
