@@ -25,7 +25,8 @@ async function makeClass({ given, handInOf, solutions }, count) {
  */
 function watchLongTasks() {
   globalThis.longestMillis = 0;
-  const note = (list) => (globalThis.longestMillis = Math.max(globalThis.longestMillis, ...list.getEntries().map(({ duration }) => duration)));
+  const note = (list) =>
+    (globalThis.longestMillis = Math.max(globalThis.longestMillis, ...list.getEntries().map(({ duration }) => duration)));
   new PerformanceObserver(note).observe({ type: "longtask" });
 }
 
