@@ -70,6 +70,8 @@ const replaceModules = ["src/lesson/handIn/backgroundJudge.test.ts", "src/lesson
 /** These play random walks, long runs, many files or all lessons, so `make test` leaves them to `make test-all`. */
 const longTests = [
   "src/lesson/handIn/handIn.test.ts",
+  "src/lesson/homework/gradebook.test.ts",
+  "src/lesson/homework/studentVersion.test.ts",
   "src/lesson/openings.test.ts",
   "src/places.test.ts",
   "src/source/find/runSearch.test.ts",

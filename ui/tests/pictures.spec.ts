@@ -1,5 +1,7 @@
 /** Takes those pictures of the manual that no other test comes across. CONTRIBUTING.md lists them all. */
 import type { Page } from "@playwright/test";
+import { runnerImport } from "vite";
+import type * as HandIns from "../tools/testing/handIns";
 import { drop, etcdLogs, expect, test } from "./playground";
 
 test.use({ colorScheme: "light", viewport: { width: 1280, height: 800 }, panels: {} });
@@ -94,4 +96,23 @@ test("the docs' picture of the lesson editor", picture, async ({ playground, pag
   await expect(page.getByText("Checking your lesson")).toBeVisible();
   await expect(page.getByText("Checked: your lesson")).toBeVisible();
   await save(page, "editor");
+});
+
+test("the docs' picture of a grading", picture, async ({ page }) => {
+  const { given, handInOf, homework, solutions } = (await runnerImport<typeof HandIns>("./tools/testing/handIns.ts")).module;
+  const files = [{ name: "student 7.txt", text: "#handin=cut" }];
+  for (const [at, number] of [1, 2, 2, 3, 4, 5, 6].entries()) {
+    const answers = [[at % 3 ? "Three" : "Two"], ["Followers", "Candidates"], at === 4 ? [] : [`They overlap (${at}).`]];
+    const scripts = solutions.map((solution, task) => [`${(at % 5) + 1} ms\n${(at + task) % 4 ? solution : "get city\n1 s"}`]);
+    const student = { name: `Student ${number}`, answers, scripts, madeMillis: Date.UTC(2027, 0, 8, 9 + at) };
+    files.push({ name: `week 3 (${at + 1}).txt`, text: await handInOf(given, student) });
+  }
+  await page.setViewportSize({ width: 1280, height: 680 });
+  await page.goto("./#learn");
+  await expect(page.getByRole("heading", { name: "Learn Raft" })).toBeVisible();
+  await drop(page, [{ name: "week 3.md", text: homework }]);
+  await expect(page.getByText("Checked: your lesson")).toBeVisible();
+  await drop(page, files);
+  await expect(page.getByText("7 hand-ins are judged.")).toBeVisible();
+  await save(page, "grading");
 });

@@ -5,7 +5,7 @@ import { toSentence } from "../model/words/format";
 import type { WatchMet } from "../pb/sessionpb/v1/session_pb";
 import { stepWithoutCluster, type Lesson, type Mistake, type ScriptLine, type Task } from "./lesson";
 import { LessonPlayer, type LessonCluster } from "./lessonPlayer";
-import { hasOtherRevision } from "./migrateLesson";
+import { hasOtherRevision, mayGoDifferently } from "./migrateLesson";
 import { parseScriptLine } from "./script";
 
 /** The longest lesson of the course takes a few seconds. */
@@ -40,9 +40,6 @@ export function revisionWarnings({ lesson, numberedMessages }: CheckedLesson): M
   if (!numberedMessages) return [];
   return [{ line: lesson.revision!.line, sentence: mayGoDifferently() }, ...numberedMessages];
 }
-
-export const mayGoDifferently = (): string =>
-  t("This lesson was written for another version of raftplay, and may go differently in this one.");
 
 /**
  * Checks that every condition is reached, that solutions solve their tasks, and that wrong attempts do not. Returns the mistakes in the

@@ -21,6 +21,9 @@ export function hasOtherRevision({ revision }: Lesson, hello: Hello | null): boo
   return typeof revision?.value === "number" && revision.value !== latestRevision(hello);
 }
 
+export const mayGoDifferently = (): string =>
+  t("This lesson was written for another version of raftplay, and may go differently in this one.");
+
 /** Up to 0.3, one name after `only` stood for all commands of its group. New commands do not belong here. */
 const groups = [
   "cut repair mend clog loss latency jitter duplicates reorder tail bandwidth",

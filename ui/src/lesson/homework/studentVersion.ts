@@ -23,7 +23,7 @@ export interface StudentVersion {
 }
 
 const minuteMicros = 60_000_000;
-const solutionLabel = /solution|answer|答案|解答/i;
+const solutionLabel = /^((model|sample|right|correct) )?(solution|answer)s?( \d+)?$|^(参考)?(答案|解答)$/i;
 
 /** The lesson in the page's language, with the steps that it includes. */
 function wholeLesson(text: string): LessonBlocks {
@@ -97,6 +97,9 @@ function studentStep(blocks: StepBlocks, step: Step, keepsScript: boolean, isFir
     const note = block.kind === "text" ? parseNote(block.text) : null;
     return note && (isForTeachers(note) || solutionLabel.test(note.label)) ? [] : [block];
   });
+  // Every step stays, so that it has the same number for the teacher.
+  const hasWords = kept.some(({ kind }) => kind === "text" || kind === "heading");
+  if (!hasWords) kept.unshift({ kind: "text", line: step.line, text: t("Your teacher has left this step out."), marker: "" });
   return [
     ...kept,
     { kind: "code", line: step.line, text: "", info: "", closed: true, lines: lines.map((text) => ({ line: step.line, text })) },

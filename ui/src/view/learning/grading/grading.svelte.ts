@@ -95,9 +95,10 @@ export class Grading implements Findings {
   }
 
   async #show(all: readonly Received[]): Promise<void> {
-    const known = new Map(this.#decoded.map(({ received, decoded }) => [received, decoded]));
     const decoded = [];
-    for (const received of all) decoded.push({ received, decoded: known.get(received) ?? (await decodeReceived(received)) });
+    for (const received of all) {
+      decoded.push(this.#decoded.find((known) => known.received === received) ?? { received, decoded: await decodeReceived(received) });
+    }
     this.#decoded = decoded;
     this.rows = rowsOf(this.key, decoded);
     this.#judging.abort();

@@ -12,7 +12,6 @@
   import LazyComponent from "../../widgets/LazyComponent.svelte";
   import { takeFocus } from "../../widgets/takeFocus";
   import AnswerList from "./AnswerList.svelte";
-  import LessonCheck from "./LessonCheck.svelte";
   import LessonText from "./LessonText.svelte";
   import TaskControls from "./TaskControls.svelte";
   import { tryThings } from "./tryThings";
@@ -151,7 +150,9 @@
       {#if mistake && !own && learn.check !== "running"}<p class="mistake" role="alert">{t("Line {line} of the lesson: {mistake}", { line: mistake.line, mistake: mistake.sentence })}</p>{/if}
     {/if}
     {#if own}
-      <LessonCheck check={learn.check} showsRevision={false} quiet={learn.player?.stepIndex !== 0} />
+      <LazyComponent wanted load={() => import("./LessonCheck.svelte")}>
+        {#snippet children(LessonCheck)}<LessonCheck check={learn.check} showsRevision={false} quiet={learn.player?.stepIndex !== 0} />{/snippet}
+      </LazyComponent>
       {#if learn.mistakes.length > 0}<p class="note advice">{t("Correct the file, and drop it on the page again.")}</p>{/if}
     {/if}
   </div>

@@ -1,12 +1,11 @@
 /** The lesson that is open, and the list of all lessons. */
 import { fromCore, t, tn } from "../../../i18n";
-import { checkInBackground } from "../../../lesson/backgroundCheck";
 import { lessonsFolder, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../../lesson/catalog";
-import { mayGoDifferently, type CheckedLesson } from "../../../lesson/checkLesson";
+import type { CheckedLesson } from "../../../lesson/checkLesson";
 import { answersAfterPress, hasSeveralRight, waitCommand, type Lesson, type Mistake } from "../../../lesson/lesson";
 import { LessonPlayer } from "../../../lesson/lessonPlayer";
 import type { Written } from "../../../lesson/mentions";
-import { hasOtherRevision } from "../../../lesson/migrateLesson";
+import { hasOtherRevision, mayGoDifferently } from "../../../lesson/migrateLesson";
 import { offeredCommands } from "../../../lesson/offeredCommands";
 import { parseLesson, parseTranslatedLesson } from "../../../lesson/parseLesson";
 import { parseBlocks, parseInline, plainText } from "../../../lesson/richText";
@@ -356,7 +355,7 @@ class Learn {
     const isMigrated = hasOtherRevision(lesson, onScreen.hello);
     if (signal.aborted || (!isAuthors && !isMigrated)) return;
 
-    const check = await checkInBackground(lesson, signal).catch((error: Error) => error);
+    const check = await import("../../../lesson/backgroundCheck").then((part) => part.checkInBackground(lesson, signal)).catch((error: Error) => error);
     if (signal.aborted) return;
     if (isAuthors) this.check = check;
     if (!isMigrated) return;
