@@ -1,19 +1,13 @@
 import { readdirSync, readFileSync } from "node:fs";
-import { beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { readLesson } from "../../../tools/lessons/lessonFiles";
-import { WasmCluster } from "../../../tools/lessons/wasmCluster";
-import { homework } from "../../../tools/testing/handIns";
+import { cluster, homework } from "../../../tools/testing/handIns";
 import { checkLesson } from "../checkLesson";
 import { LessonPlayer } from "../lessonPlayer";
 import { offeredCommands } from "../offeredCommands";
 import { parseLesson } from "../parseLesson";
 import { exercisesOf } from "./exercises";
 import { studentVersion } from "./studentVersion";
-
-let cluster: WasmCluster;
-beforeAll(async () => {
-  cluster = await WasmCluster.start(new URL("../../../build/", import.meta.url));
-});
 
 test("homework has nothing of the answers and solutions, and is without a mistake", async () => {
   const { text, hintsLeftOut, mistakes } = studentVersion(homework);
@@ -43,6 +37,12 @@ test("homework is the same whichever answer is right or first, and whatever the 
 });
 
 const withLater = (lines: string): string => `${homework}\n---\n\nMore.\n\n~~~\n${lines}\n~~~\n`;
+
+test("a step that is only a solution stays without it, and an instruction with a label stays whole", () => {
+  const { text } = studentVersion(`${homework}\n---\n\n**Solution:** SECRET\n\n---\n\n**Answer briefly:** Think first.\n`);
+  expect(parseLesson(text).steps.slice(6).map((step) => step.text)).toEqual(["Your teacher has left this step out.", "**Answer briefly:** Think first."]);
+});
+
 const lastSolution = "crash S1\nuntil another store leads\nput city Oslo\nuntil city = Oslo";
 
 test("a step that only repeats a solution continues from the student's own", () => {

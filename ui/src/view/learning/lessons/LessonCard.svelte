@@ -12,7 +12,6 @@
   import LazyComponent from "../../widgets/LazyComponent.svelte";
   import { takeFocus } from "../../widgets/takeFocus";
   import AnswerList from "./AnswerList.svelte";
-  import LessonCheck from "./LessonCheck.svelte";
   import LessonText from "./LessonText.svelte";
   import TaskControls from "./TaskControls.svelte";
   import { tryThings } from "./tryThings";
@@ -98,6 +97,9 @@
     </nav>
     {#if learn.isFromStranger}<p class="note origin">{t("This lesson comes from a link. Its sender wrote it, not raftplay.")}</p>{/if}
     <h2><LessonText text={title} inline /></h2>
+    <LazyComponent onlyWhenWanted wanted={isHomework} load={() => import("./HomeworkBar.svelte")}>
+      {#snippet children(HomeworkBar)}{#if learn.answers}<HomeworkBar answers={learn.answers} />{/if}{/snippet}
+    </LazyComponent>
     {#if !learn.player || !step}
       {#if learn.error}<p class="mistake" role="alert">{learn.error}</p>{:else}<p class="muted">{t("The cluster is starting…")}</p>{/if}
     {:else}
@@ -148,7 +150,9 @@
       {#if mistake && !own && learn.check !== "running"}<p class="mistake" role="alert">{t("Line {line} of the lesson: {mistake}", { line: mistake.line, mistake: mistake.sentence })}</p>{/if}
     {/if}
     {#if own}
-      <LessonCheck check={learn.check} showsRevision={false} quiet={learn.player?.stepIndex !== 0} />
+      <LazyComponent wanted load={() => import("./LessonCheck.svelte")}>
+        {#snippet children(LessonCheck)}<LessonCheck check={learn.check} showsRevision={false} quiet={learn.player?.stepIndex !== 0} />{/snippet}
+      </LazyComponent>
       {#if learn.mistakes.length > 0}<p class="note advice">{t("Correct the file, and drop it on the page again.")}</p>{/if}
     {/if}
   </div>
@@ -157,9 +161,6 @@
     {#if learn.player.wandered && !step.task}
       <p class="wandered">{t("You have tried something of your own.")} <button class="as-link" type="button" onclick={() => void learn.player?.returnToLesson()}>{t("Back to the lesson")}</button></p>
     {/if}
-    <LazyComponent onlyWhenWanted wanted={isHomework} load={() => import("./HomeworkBar.svelte")}>
-      {#snippet children(HomeworkBar)}{#if learn.answers}<HomeworkBar answers={learn.answers} />{/if}{/snippet}
-    </LazyComponent>
     <footer>
       <button class="btn" type="button" disabled={learn.starting || learn.player.stepIndex === 0} onclick={() => void learn.back()}>{tc("previous step of a lesson", "Back")}</button>
       {#if classVote && !isHomework && waitsForAnswer && !learn.player.running}
