@@ -214,7 +214,7 @@ withServer.describe("with a server", () => {
     await answers(phone).last().click();
     await teacher.getByRole("main").getByText("1 has answered").waitFor();
     await press(teacher);
-    await expect(answers(teacher).last()).toHaveText(/1$/);
+    await expect(answers(teacher).last()).toHaveText(/clock\.\s*1/);
   });
 
   withServer("phones get the caption and the logs, and the slide shows the votes", async ({ device }) => {
