@@ -27,7 +27,8 @@ type Catalog struct {
 }
 
 // NewCatalog returns the course's list followed by a teacher's lessons, given their texts by name. If Index is among those and lists
-// lessons, it decides which ones follow, and in what order. What both lists have stands where the teacher's has it.
+// lessons, it decides which ones follow, and in what order. A lesson of the course keeps its place there, even if the teacher's
+// list has it too. Scenes have no chapters, so one that both lists have stands only in the teacher's.
 func NewCatalog(course string, texts map[string]string) Catalog {
 	var c Catalog
 	// listed holds the names of lessons, and names with a step.
@@ -40,7 +41,7 @@ func NewCatalog(course string, texts map[string]string) Catalog {
 	inCourse := map[string]bool{}
 	course = replaceItems(course, func(before, title, name, step, after string) string {
 		inCourse[name] = true
-		if listed[name+step] {
+		if step != "" && listed[name+step] {
 			return ""
 		}
 		if text, replaced := texts[name]; replaced && step == "" {

@@ -62,6 +62,15 @@ func TestAnOwnListMayLinkInAnyStyle(t *testing.T) {
 	}
 }
 
+func TestTheCourseKeepsTheLessonsThatATeacherListsToo(t *testing.T) {
+	const course, scene = "## Course\n\n- [One](01.md)\n- [Two](02.md)\n- [Hard](challenge-1.md)\n", "- [A tie](02.md#2)\n"
+	const own = "## Week 3\n\n- [Two](02.md)\n- [Hard](challenge-1.md)\n\n## Demos\n\n" + scene
+	got := NewCatalog(course+scene, map[string]string{Index: own}).Text
+	if want := course + "\n" + ownHeading + own; got != want {
+		t.Errorf("got %q\nwant %q", got, want)
+	}
+}
+
 func TestASceneKeepsItsLastStepBesideATeachersLessons(t *testing.T) {
 	const course, own = "- [Figure 8](12-figure-8.md#4 \"to step 6\") · Oslo.\n", "- [Mine](mine.md#2 \"to step 3\") · Lima.\n"
 	got := NewCatalog(course, map[string]string{Index: own, "mine.md": "# Mine"}).Text

@@ -195,7 +195,7 @@ func TestAnOwnListDecidesWhatIsPublishedAndWhere(t *testing.T) {
 		t.Errorf("code %d, %s", code, stderr)
 	}
 	files := filesIn(t, folder)
-	want := "## Course\n\n- [One](01.md) · 3 min\n\n## Scenes\n\n- [A tie](02.md#2)\n\n## Your lessons\n\n" + list
+	want := "## Course\n\n- [One](01.md) · 3 min\n- [Two](02.md)\n\n## Scenes\n\n- [A tie](02.md#2)\n\n## Your lessons\n\n" + list
 	if got := files["lessons/en/README.md"]; got != want || files["lessons/en/exam.md"] != "" || files["lessons/en/mine.md"] != "# Mine" {
 		t.Errorf("the site has %q", files)
 	}
