@@ -89,6 +89,27 @@ describe("a lesson", { timeout }, () => {
     await expect(await writeWhole(run)).toMatchFileSnapshot(example("crash"));
   });
 
+  test("of four actions at arbitrary instants has a step for each, and round times", async () => {
+    await begin();
+    const commands = ["put city Oslo", "crash S1", "put city Rome", "restart S1"];
+    const text = await writeWhole(await act(2.337897, ...commands.flatMap((command) => [command, 4.815211])));
+    const { steps } = parseLesson(text);
+    expect(steps.slice(1).map(({ script }) => script[0].text)).toEqual(commands);
+    expect(text).not.toMatch(/\.\d\d+ s$|\.\d+ ms$/m);
+  });
+
+  test("keeps a wait as exact as its outcome needs", async () => {
+    await begin();
+    await act(2.5, "put city Oslo");
+    const sentMicros = typed.cluster.timeMicros;
+    await act("until S1 sends S2 an append", "until entry 2 is on S2's disk");
+    const syncedSeconds = (typed.cluster.timeMicros - sentMicros) / 1e6;
+    for (const seconds of [syncedSeconds - 0.000001, syncedSeconds + 0.000001]) {
+      await begin();
+      await writeWhole(await act(2.5, "put city Oslo", seconds, "crash S1", "crash S2", 0.001));
+    }
+  });
+
   test("tells the first election of a run without actions", async () => {
     await begin((config) => (config.stores = 3));
     await expect(await writeWhole(await act(3))).toMatchFileSnapshot(example("no-actions"));

@@ -8,10 +8,8 @@ import type { WasmCluster } from "./wasmCluster";
 export interface Outcome {
   readonly leaders: readonly string[];
   readonly logs: readonly unknown[];
-  /** All of them, with their times, and not only those that the page remembers. */
+  /** All of them, and not only those that the page remembers. */
   readonly answers: readonly unknown[];
-  /** The time of each action, and the last step with an event before it. */
-  readonly positions: readonly string[];
 }
 
 export async function exportRun(core: WasmCluster): Promise<Run> {
@@ -26,13 +24,10 @@ export async function outcomeOfRun(run: Run, core: WasmCluster): Promise<Outcome
   await core.send({ case: "reset", value: { run, restorePosition: true } });
   core.onEvents = () => {};
   const peers = core.state.cluster.stores.flatMap(({ peers }) => peers);
-  const actions = run.actions.slice(0, run.actionsDone).filter(({ afterStep }) => afterStep > 0n);
-  const lastStep = (step: bigint): bigint | undefined => events.findLast((event) => event.step <= step && event.step > 0n)?.step;
   return {
     leaders: peers.filter(({ role }) => role === Role.LEADER).map((p) => `S${p.storeId}, region ${p.regionId}, term ${p.term}`),
     logs: peers.map(({ storeId, regionId, entries, commit, keys }) => ({ storeId, regionId, entries, commit, keys })),
-    answers: events.flatMap(({ body, timeMicros }) => (body.case === "operationEnded" ? { timeMicros, ...body.value } : [])),
-    positions: [...new Set(actions.map(({ afterStep, atMicros }) => `${atMicros} µs, step ${lastStep(afterStep)}`))],
+    answers: events.flatMap(({ body }) => (body.case === "operationEnded" ? body.value : [])),
   };
 }
 

@@ -1,10 +1,11 @@
 /**
- * Turns a run into the Markdown of a lesson, in four passes:
+ * Turns a run into the Markdown of a lesson, in these passes:
  *
  * 1. transcript.ts repeats the run with what a lesson can say, and notes its moments.
  * 2. outline.ts divides those into steps, and waits.ts plays them to find their waits.
- * 3. The run itself is played, for its ending.
- * 4. The lesson's text is parsed and played, and ending.ts compares the two.
+ * 3. roundWaits.ts looks for rounder waits. If it finds some, the first two passes are repeated with
+ *    the run that those make, so that the texts say what happens in it.
+ * 4. The lesson and the run itself are played, and ending.ts compares how they end.
  */
 import { create } from "@bufbuild/protobuf";
 import { t, tn } from "../../i18n";
@@ -20,9 +21,10 @@ import { compareEndings } from "./ending";
 import { findPassages, groupIntoSteps, isOnlyFirstElection, stepsMax, tell, type Passage } from "./outline";
 import { escapeParagraph } from "./plainMarkdown";
 import { Playhead } from "./playhead";
+import { roundWaits, type PlayedLesson } from "./roundWaits";
 import { writeScene, type WrittenScene } from "./sceneSettings";
 import { firstRegionId, partOf } from "./stops";
-import { transcribe, type Transcript } from "./transcript";
+import { transcribe, type Beginning, type Transcript } from "./transcript";
 import { printLine, ScriptWriter, type Line } from "./waits";
 
 export interface WrittenLesson {
@@ -40,17 +42,27 @@ export async function lessonFromRun(run: Run, cluster: UnseenCluster, signal: Ab
   const scene = await writeScene(run.config!, cluster.state.hello!.configDefault!);
   const beginning = create(RunSchema, { config: scene.config });
 
-  await playhead.open(beginning);
-  const isExact = scene.leftOut.length === 0;
-  const transcript = await transcribe(run, playhead, { setup: scene.setup, actionsDone: 0, isExact });
-  await playhead.open(beginning);
-  const text = await writeLesson(scene, transcript, playhead);
+  async function write(source: Run, from: Beginning): Promise<Transcript & { readonly text: string }> {
+    await playhead.open(beginning);
+    const transcript = await transcribe(source, playhead, from);
+    await playhead.open(beginning);
+    return { ...transcript, text: await writeLesson(scene, transcript, playhead) };
+  }
+
+  const exact = await write(run, { setup: scene.setup, actionsDone: 0, isExact: scene.leftOut.length === 0 });
+  let { text } = exact;
+  let played = await play(text, cluster, signal);
+  const rounded = await roundWaits(text, played, (other) => play(other, cluster, signal));
+  const actionsDone = exact.setup.flatMap(({ actions }) => actions).length;
+  const rewritten = rounded && (await write(rounded, { setup: scene.setup, actionsDone, isExact: true }));
+  if (rewritten?.leftOut.length === 0) {
+    text = rewritten.text;
+    played = await play(text, cluster, signal);
+  }
 
   await playhead.open(run);
-  const ending = playhead.cluster;
-  const mistakes = await play(text, cluster, signal);
-  const difference = compareEndings(ending, playhead.cluster);
-  const leftOut = [...scene.leftOut, ...transcript.leftOut, ...mistakes, difference];
+  const difference = compareEndings(playhead.cluster, played.ending);
+  const leftOut = [...scene.leftOut, ...exact.leftOut, ...played.mistakes, difference];
   return { text, leftOut: leftOut.filter(Boolean) };
 }
 
@@ -105,9 +117,9 @@ function countPrelude(passages: readonly Passage[], { logs }: WrittenScene): num
   return count > 0 && logs.length === 0 && isOnlyFirstElection(prelude) ? count : 0;
 }
 
-/** Only a step's last condition says what is there when the reader looks. */
+/** A step points at what its last condition names, unless a command follows that. */
 function pointAt(lines: readonly Line[]): string[] {
-  const last = lines.at(-1);
+  const last = lines.findLast(({ kind }) => kind !== "time");
   const part = last?.kind === "until" ? partOf(last.condition) : "";
   return part ? [`point at ${part}`] : [];
 }
@@ -120,8 +132,8 @@ function block(info: string, lines: readonly string[]): string {
   return lines.length > 0 ? ["```" + info, ...lines, "```"].join("\n") : "";
 }
 
-/** Plays a lesson to its end, and returns a sentence for each mistake. */
-async function play(text: string, cluster: UnseenCluster, signal: AbortSignal): Promise<string[]> {
+/** Plays a lesson to its end. */
+async function play(text: string, cluster: UnseenCluster, signal: AbortSignal): Promise<PlayedLesson> {
   const lesson = parseLesson(text);
   const player = new LessonPlayer(lesson, cluster, () => {}, { instantly: true });
   cluster.onWatchMet = (met) => player.watchMet(met);
@@ -132,8 +144,11 @@ async function play(text: string, cluster: UnseenCluster, signal: AbortSignal): 
   } finally {
     signal.removeEventListener("abort", stop);
   }
+  const reply = await cluster.send({ case: "exportRun", value: {} });
   signal.throwIfAborted();
-  return [...lesson.mistakes, ...player.mistakes].map(({ line, sentence }) =>
+  if (reply?.result.case !== "run") throw new Error("The simulation stopped.");
+  const mistakes = [...lesson.mistakes, ...player.mistakes].map(({ line, sentence }) =>
     t("Line {line} of the lesson does not play: {mistake}", { line, mistake: sentence }),
   );
+  return { run: reply.result.value, ending: cluster.state.cluster, mistakes };
 }

@@ -17,8 +17,6 @@ export const stepsMax = 40;
 /** A step tells this many moments at most. Some captions have two sentences. */
 const momentsMax = 2;
 const sentencesMax = 3;
-/** Between two commands, this many moments of a kind end a step. More would only repeat them. */
-const repeatsMax = 2;
 /** A time that stands for a moment ends at most this long after it. */
 const leewayMicros = 100_000;
 const quotedLengthMax = 60;
@@ -39,7 +37,7 @@ const weights = {
   election: 9,
   violation: 10,
 } as const;
-/** A moment of this weight can end a step. */
+/** A script waits for a moment of this weight. */
 const keyWeightMin = weights.commit;
 
 /** A moment, as a step tells it. */
@@ -51,7 +49,7 @@ export interface Happening {
   readonly isImmediate?: boolean;
 }
 
-/** Perhaps a command, and then what happens up to a key moment or the next command. */
+/** Perhaps a command, and then what happens up to an outcome or the next command. */
 export interface Passage {
   readonly command?: Command;
   readonly happenings: Happening[];
@@ -143,16 +141,9 @@ export function findPassages(transcript: Transcript): Passage[] {
   });
 }
 
-/** Ends a passage at each key moment but the last. */
+/** A passage has one outcome: an answer, an election or a violation. The last one also has all that follows its outcome. */
 function divide(command: Command | undefined, happenings: readonly Happening[]): Passage[] {
-  const counts = new Map<number, number>();
-  const ends = happenings.filter(({ weight }, at) => {
-    // An answer comes so soon after its commit that one step tells both.
-    const isAnswered = weight === weights.commit && happenings.at(at + 1)?.weight === weights.answer;
-    if (weight < keyWeightMin || isAnswered) return false;
-    counts.set(weight, (counts.get(weight) ?? 0) + 1);
-    return weight >= weights.answer || counts.get(weight)! <= repeatsMax;
-  });
+  const ends = happenings.filter(({ weight, isImmediate }) => weight >= weights.answer && !isImmediate);
   const cuts = new Set(ends.slice(0, -1));
   const passages: Passage[] = [{ command, happenings: [] }];
   for (const happening of happenings) {
@@ -164,7 +155,7 @@ function divide(command: Command | undefined, happenings: readonly Happening[]):
 
 /** The weightiest of some happenings, if it is worth a wait of its own. */
 export function keyHappening(happenings: readonly Happening[]): Happening | undefined {
-  const keys = happenings.filter(({ weight }) => weight >= keyWeightMin);
+  const keys = happenings.filter(({ weight, isImmediate }) => weight >= keyWeightMin && !isImmediate);
   return heaviest(keys, ({ weight }) => weight);
 }
 
