@@ -72,7 +72,7 @@ test("a lecture with 30,000 votes has them all in a new tab, after a restart", a
   socket.send(JSON.stringify({ open: { code, secret, keepsCopy: true } }));
   await new Promise((resolve) => (socket.onmessage = resolve));
   for (const section of roomCopy) socket.send(JSON.stringify({ copy: [section], copyContinues: section !== roomCopy.at(-1) }));
-  const rows = roomCopy.flatMap((_, n) => [`${n + 1},,q${n},Answer 1,0,,1000,,`, `${n + 1},,q${n},Answer 2,1000,,1000,,`]);
+  const rows = roomCopy.flatMap((_, n) => [`${n + 1},,q${n},Answer 1,0,,1000,,,`, `${n + 1},,q${n},Answer 2,1000,,1000,,,`]);
   await expect.poll(() => downloadVotes(teacher)).toEqual(rows);
   socket.close();
 
@@ -95,13 +95,14 @@ test("the votes that 0.4 has stored go into a file without secrets, which a brow
 }) => {
   const { code, teacher, votes } = load("version-0.4.0-b97bfa60", "class-record.json.gz") as ClassRecord;
   const { secret } = JSON.parse(teacher.local[`raftplay.class.${code}`]) as { secret: string };
+  const rows = votes.map((row, at) => `${row},${"ABABC"[at]}`);
   const page = await device();
   await writeStorage(page, { ...teacher, session: {} });
   await page.goto("./");
   await new Playground(page).fromPageMenu("Classroom");
   const kept = page.getByRole("region", { name: "Votes of your classes" });
   await expect(kept.getByRole("listitem")).toHaveText([new RegExp(`${code}.*2 questions`)]);
-  expect((await downloadWith(button(page, "Download"))).split("\r\n").slice(1, -1)).toEqual(votes);
+  expect((await downloadWith(button(page, "Download"))).split("\r\n").slice(1, -1)).toEqual(rows);
   const file = await downloadWith(button(page, "Save all your work as a file"));
   expect(file).toContain("Who leads?");
   expect(file).not.toContain(secret);
@@ -109,5 +110,5 @@ test("the votes that 0.4 has stored go into a file without secrets, which a brow
   await playground.open();
   await playground.fromPageMenu("Your runs");
   await playground.page.getByLabel("Add from a file…").setInputFiles({ name: "work.json", mimeType: "", buffer: Buffer.from(file) });
-  expect((await downloadWith(playground.button("Download"))).split("\r\n").slice(1, -1)).toEqual(votes);
+  expect((await downloadWith(playground.button("Download"))).split("\r\n").slice(1, -1)).toEqual(rows);
 });

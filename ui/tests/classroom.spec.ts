@@ -78,7 +78,7 @@ test("a class follows a lesson, predicts together, and tries things alone", asyn
   await button(teacher, /^Code /).click();
   await button(teacher, "End the class").click();
   const [votes] = await Promise.all([teacher.waitForEvent("download"), button(teacher, "Download the votes").click()]);
-  expect(readFileSync(await votes.path(), "utf8")).toMatch(/^\ufeffNumber,Lesson,Question,Answer,[^]*\?.*,1,2,2,2,(yes|no)\r\n/);
+  expect(readFileSync(await votes.path(), "utf8")).toMatch(/^\ufeffNumber,Lesson,Question,Answer,[^]*\?.*,1,2,2,2,(yes|no),A\r\n/);
   await button(teacher, "End it").click();
   await expect(phone.getByRole("alert")).toContainText("The class has ended.");
 });

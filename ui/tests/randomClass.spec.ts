@@ -359,7 +359,7 @@ function compareOptions(c: Class): Promise<void> {
   });
 }
 
-/** The columns from the answer on, which the model knows. */
+/** The columns from the answer to its verdict, which the model knows. */
 async function compareTable(c: Class): Promise<void> {
   const twoRounds = (numbers: number[]): string => [numbers[0], numbers[1]].join();
   const expected = c.polls
@@ -370,7 +370,7 @@ async function compareTable(c: Class): Promise<void> {
         return [name, twoRounds(poll.votesFor(name)), twoRounds(poll.voters), poll.showsRight ? verdict : ""].join();
       }),
     );
-  const lastColumns = (row: string): string => row.split(",").slice(-6).join();
+  const lastColumns = (row: string): string => row.split(",").slice(-7, -1).join();
   const download = async (): Promise<string[]> => (await downloadVotes(c.teacher)).map(lastColumns).sort();
   await expect.poll(download).toEqual(expected.sort());
 }

@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	askLeader = `{"ask":{"id":"a/1","answers":2,"lesson":{"title":"Köln, 東京","text":"Who \"leads\"?","answers":["S1","=1+1"]}}}`
+	askLeader = `{"ask":{"id":"a/1","answers":2,"order":[1,0],"lesson":{"title":"Köln, 東京","text":"Who \"leads\"?","answers":["S1","=1+1"]}}}`
 	askOther  = `{"ask":{"id":"b/1","answers":2}}`
 	askOwn    = `{"ask":{"id":"own/1","answers":2,"own":{"text":" =Which store?"}}}`
 	askNone   = `{"ask":{"id":""}}`
-	tableHead = "\ufeffNumber,Lesson,Question,Answer,First vote,Second vote,Voters in first vote,Voters in second vote,Right\r\n"
+	tableHead = "\ufeffNumber,Lesson,Question,Answer,First vote,Second vote,Voters in first vote,Voters in second vote,Right,Letter\r\n"
 )
 
 func downloadVotes(t *testing.T, url, code string, secret any) (status int, file string) {
@@ -108,12 +108,12 @@ func TestOnlyTheTeacherGetsTheVotes(t *testing.T) {
 	teacher.send(askLeader)
 	teacher.await("counts.questions", 3.0)
 
-	want := tableHead + strings.ReplaceAll(`1,"Köln, 東京","Who ""leads""?",S1,1,0,1,1,
-1,"Köln, 東京","Who ""leads""?",'=1+1,0,1,1,1,
-2,,'=Which store?,S1,1,,1,,
-2,,'=Which store?,S2,0,,1,,
-3,,b/1,Answer 1,0,,1,,
-3,,b/1,Answer 2,1,,1,,
+	want := tableHead + strings.ReplaceAll(`1,"Köln, 東京","Who ""leads""?",'=1+1,0,1,1,1,,A
+1,"Köln, 東京","Who ""leads""?",S1,1,0,1,1,,B
+2,,'=Which store?,S1,1,,1,,,
+2,,'=Which store?,S2,0,,1,,,
+3,,b/1,Answer 1,0,,1,,,
+3,,b/1,Answer 2,1,,1,,,
 `, "\n", "\r\n")
 	if _, file := downloadVotes(t, url, code, teacher.told["secret"]); file != want {
 		t.Errorf("the file is\n%s\nand not\n%s", file, want)
@@ -131,6 +131,18 @@ func TestOnlyTheTeacherGetsTheVotes(t *testing.T) {
 	}
 }
 
+func TestAQuestionWhoseOrderLacksAnAnswerIsIgnored(t *testing.T) {
+	url := serve(t, DefaultLimits)
+	teacher, _ := openRoom(t, url)
+	teacher.send(askOther)
+	for _, order := range []string{"[0]", "[0,0]", "[0,2]", "[-1,0]"} {
+		teacher.send(`{"ask":{"id":"c/1","answers":2,"order":%s}}`, order)
+	}
+	teacher.send(`{"reveal":true}`)
+	teacher.await("question.open", false)
+	teacher.await("question.id", "b/1")
+}
+
 func TestTheVotesForStoresHaveTheNamesOfTheStage(t *testing.T) {
 	url := serve(t, DefaultLimits)
 	teacher, code := openRoom(t, url)
@@ -139,7 +151,7 @@ func TestTheVotesForStoresHaveTheNamesOfTheStage(t *testing.T) {
 	student.vote("own/1", 1)
 	teacher.await("counts.questions", 1.0)
 
-	want := tableHead + "1,,Who wins?,top,0,,1,,\r\n1,,Who wins?,a,1,,1,,\r\n"
+	want := tableHead + "1,,Who wins?,top,0,,1,,,\r\n1,,Who wins?,a,1,,1,,,\r\n"
 	if _, file := downloadVotes(t, url, code, teacher.told["secret"]); file != want {
 		t.Errorf("the file is\n%s\nand not\n%s", file, want)
 	}

@@ -48,7 +48,7 @@ func TestADeviceWithSeveralAnswersIsOneVoter(t *testing.T) {
 	teacher.send(`{"right":[3]}`)
 	teacher.send(`{"right":[2,0]}`)
 	both.await("question.right", numbers(0, 2))
-	want := tableHead + "1,,Who?,a,2,,2,,yes\r\n1,,Who?,b,0,,2,,no\r\n1,,Who?,c,1,,2,,yes\r\n"
+	want := tableHead + "1,,Who?,a,2,,2,,yes,\r\n1,,Who?,b,0,,2,,no,\r\n1,,Who?,c,1,,2,,yes,\r\n"
 	if _, file := downloadVotes(t, url, code, teacher.told["secret"]); file != want {
 		t.Errorf("the file is\n%s\nand not\n%s", file, want)
 	}
@@ -88,7 +88,7 @@ func TestServersShareSeveralAnswersAndTheRightOnes(t *testing.T) {
 	teacher.await("counts.voted", 2.0)
 	teacher.send(`{"right":[0,1]}`)
 	far.await("question.right", numbers(0, 1))
-	want := tableHead + "1,,Who?,a,2,,2,,yes\r\n1,,Who?,b,1,,2,,yes\r\n1,,Who?,c,0,,2,,no\r\n"
+	want := tableHead + "1,,Who?,a,2,,2,,yes,\r\n1,,Who?,b,1,,2,,yes,\r\n1,,Who?,c,0,,2,,no,\r\n"
 	for _, url := range []string{firstURL, secondURL} {
 		if _, file := downloadVotes(t, url, code, teacher.told["secret"]); file != want {
 			t.Errorf("the file is\n%s\nand not\n%s", file, want)

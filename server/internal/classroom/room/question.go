@@ -3,6 +3,7 @@ package room
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"slices"
 )
 
 const (
@@ -26,6 +27,8 @@ type question struct {
 	// Own is a question of the teacher's. The pages know those of lessons, and Lesson is only for the table of votes.
 	Own    *ownQuestion    `json:"own,omitempty"`
 	Lesson *lessonQuestion `json:"lesson,omitempty"`
+	// Order has the answers in the order in which the pages show them, if that is known. Only those of lessons are shuffled.
+	Order []int `json:"order,omitempty"`
 	// Several says that a device may choose more than one answer.
 	Several bool `json:"several,omitempty"`
 	// Open says that votes are accepted.
@@ -85,7 +88,19 @@ func (q *question) isValid() bool {
 			return false
 		}
 	}
-	return len(q.ID) <= questionIDBytes && q.Answers > 1 && q.Answers <= answersMax
+	if len(q.ID) > questionIDBytes || q.Answers < 2 || q.Answers > answersMax {
+		return false
+	}
+	return len(q.Order) == 0 || slices.Equal(slices.Sorted(slices.Values(q.Order)), q.writtenOrder())
+}
+
+// writtenOrder returns the numbers of all answers, from 0.
+func (q *question) writtenOrder() []int {
+	order := make([]int, q.Answers)
+	for answer := range order {
+		order[answer] = answer
+	}
+	return order
 }
 
 func (own *ownQuestion) isValid(answers int) bool {

@@ -183,7 +183,7 @@ func (r *Room) ask(m *Request) {
 			p.question = *m.Ask
 			p.Open, p.Results, p.Voters, p.Right = true, [][]int{}, []int{}, nil
 		}
-		p.Several = m.Ask.Several
+		p.Several, p.Order = m.Ask.Several, m.Ask.Order
 		r.show(p)
 	case len(m.Right) > 0 && p != nil:
 		right, isValid := choiceOf(m.Right, p.Answers)
@@ -208,10 +208,10 @@ func (r *Room) ask(m *Request) {
 	inform(r.teachers...)
 }
 
-// is reports whether a poll, which may be nil, has this question. Several is not part of the key,
+// is reports whether a poll, which may be nil, has this question. Several and Order are not part of the key,
 // which must stay the same for the votes in a stored copy.
 func (p *poll) is(q *question) bool {
-	return p != nil && p.key == q.key() && p.Several == q.Several
+	return p != nil && p.key == q.key() && p.Several == q.Several && slices.Equal(p.Order, q.Order)
 }
 
 // show makes a poll the one that is asked, and reminds devices of their votes. It may be nil.

@@ -23,7 +23,7 @@ func (r *Room) VotesCSV() []byte {
 func (r *Room) votesTable() [][]string {
 	rows := [][]string{{
 		"Number", "Lesson", "Question", "Answer", "First vote", "Second vote",
-		"Voters in first vote", "Voters in second vote", "Right",
+		"Voters in first vote", "Voters in second vote", "Right", "Letter",
 	}}
 	polls := slices.DeleteFunc(slices.Collect(maps.Values(r.polls)), func(p *poll) bool { return !p.hasVotes() })
 	slices.SortFunc(polls, func(a, b *poll) int { return cmp.Compare(a.asked, b.asked) })
@@ -42,15 +42,28 @@ func (p *poll) rows(number int) (rows [][]string) {
 		voters[round] = strconv.Itoa(p.voted(round))
 	}
 	texts := p.texts()
-	for answer, text := range texts.Answers {
+	order, hasLetters := p.shownOrder()
+	for at, answer := range order {
 		var votes [roundsMax]string
 		for round, tally := range tallies {
 			votes[round] = strconv.Itoa(tally[answer])
 		}
-		about := []string{strconv.Itoa(number), texts.Title, texts.Text, text}
-		rows = append(rows, slices.Concat(about, votes[:], voters[:], []string{p.verdict(answer)}))
+		var letter string
+		if hasLetters {
+			letter = string(rune('A' + at))
+		}
+		about := []string{strconv.Itoa(number), texts.Title, texts.Text, texts.Answers[answer]}
+		rows = append(rows, slices.Concat(about, votes[:], voters[:], []string{p.verdict(answer), letter}))
 	}
 	return rows
+}
+
+// shownOrder returns the answers as the class has seen them. Stores have no letters, and neither do answers whose order is not known.
+func (q *question) shownOrder() (order []int, hasLetters bool) {
+	if len(q.Order) > 0 {
+		return q.Order, true
+	}
+	return q.writtenOrder(), q.Own != nil && len(q.Own.Answers) > 0
 }
 
 // verdict says whether an answer is right. It is empty until the teacher has revealed that.

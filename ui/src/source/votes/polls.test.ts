@@ -26,8 +26,22 @@ test("a large copy is divided into small parts that have all votes, with the cla
 
 test("a question that the room has forgotten and asks again keeps its earlier votes", () => {
   const copy = withChanges([poll("q", 10, 3)], [poll("q", 50, 1)]);
-  expect(rows(copy).filter((row) => row.includes("Answer 2"))).toEqual(["1,,q,Answer 2,3,,3,,", "2,,q,Answer 2,1,,1,,"]);
+  expect(rows(copy).filter((row) => row.includes("Answer 2"))).toEqual(["1,,q,Answer 2,3,,3,,,", "2,,q,Answer 2,1,,1,,,"]);
   expect(inParts(copy)).toEqual([[poll("q", 50, 1)]]);
+});
+
+const lesson = { title: "", text: "How do the others notice?", answers: ["x", "y", "z"] };
+
+test.each<[string, object, string]>([
+  ["a lesson's question", { lesson, order: [2, 0, 1] }, "Az0 Bx0 Cy1"],
+  ["one that 0.4 has stored", { lesson }, "Ax0 Bz0 Cy1"],
+  ["one with a damaged order", { lesson, order: [0, 0, 7] }, "Ax0 Bz0 Cy1"],
+  ["one of 0.4 whose text was cut", { lesson: { ...lesson, text: "?".repeat(500) } }, "x0 y1 z0"],
+  ["a typed question", { own: { text: "?", answers: lesson.answers } }, "Ax0 By1 Cz0"],
+  ["a question about stores", { own: { text: "?", answers: [] } }, "S10 S21 S30"],
+])("the table has the letters and the order that the class saw, for %s", (_, fields, expected) => {
+  const cells = rows([poll("q", 1, 1, { answers: 3, ...fields })]).map((row) => row.split(","));
+  expect(cells.map((row) => row[9] + row[3] + row[4]).join(" ")).toBe(expected);
 });
 
 test("damaged sections of a file are skipped", () => {

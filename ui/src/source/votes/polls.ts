@@ -16,6 +16,8 @@ export interface PolledQuestion {
   readonly answers: number;
   readonly own?: { readonly text: string; readonly answers: readonly string[] | null; readonly stores?: readonly string[] };
   readonly lesson?: { readonly title: string; readonly text: string; readonly answers: readonly string[] };
+  /** The answers of a lesson's question as the class has seen them. Version 0.4 has not stored it. */
+  readonly order?: readonly number[];
   readonly open: boolean;
   readonly results: readonly (readonly number[])[];
   readonly voters: readonly number[];
@@ -30,6 +32,9 @@ export interface Poll {
   /** By round and device. Each value begins with a number that has a bit for each chosen answer. */
   readonly ballots: readonly (readonly [string, string])[];
 }
+
+/** The server keeps no more of each text of a lesson's question. */
+export const textLengthMax = 500;
 
 const classSection = "class";
 const answersMax = 16;

@@ -1,7 +1,9 @@
 /** A class's votes as a file for a spreadsheet. classVotes.spec.ts compares it with that of server/internal/classroom/room/votes_table.go. */
-import { pollsWithVotes, type Poll, type PolledQuestion, type RoomCopy } from "./polls";
+import { answerOrder } from "../../lesson/answerOrder";
+import type { Answer } from "../../lesson/lesson";
+import { pollsWithVotes, textLengthMax, type Poll, type PolledQuestion, type RoomCopy } from "./polls";
 
-const head = "Number,Lesson,Question,Answer,First vote,Second vote,Voters in first vote,Voters in second vote,Right";
+const head = "Number,Lesson,Question,Answer,First vote,Second vote,Voters in first vote,Voters in second vote,Right,Letter";
 /** What a spreadsheet may compute. */
 const formula = /^[\s\p{Z}\p{C}]*[\t\r=+\-@＝＋－＠]/u;
 
@@ -21,11 +23,24 @@ function rowsOf(poll: Poll, number: number): (string | number)[][] {
   const { title, text, answers } = textsOf(poll.question);
   const { right = [] } = poll.question;
   const rounds = [roundOf(poll, 0), roundOf(poll, 1)];
-  return answers.map((answer, at) => {
+  const lettered = letteredOrder(poll.question);
+  return (lettered ?? [...answers.keys()]).map((at, place) => {
     const verdict = right.includes(at) ? "yes" : "no";
     const counts = [...rounds.map((round) => round?.votes[at] ?? ""), ...rounds.map((round) => round?.voters ?? "")];
-    return [number, title, text, answer, ...counts, right.length > 0 ? verdict : ""];
+    const letter = lettered ? String.fromCharCode(65 + place) : "";
+    return [number, title, text, answers[at], ...counts, right.length > 0 ? verdict : "", letter];
   });
+}
+
+/** The answers that the class has seen as A, B and so on. It is null for stores, which have no letters, and if the order is not known. */
+function letteredOrder(question: PolledQuestion): readonly number[] | null {
+  const { order, own, lesson } = question;
+  const written = [...textsOf(question).answers.keys()];
+  if (Array.isArray(order) && String(order.toSorted((a, b) => a - b)) === String(written)) return order;
+  if (own?.answers?.length) return written;
+  // The order follows from the question's text. A text that was cut may also have lost half a character, or a space.
+  const hasWholeText = lesson && lesson.text.length < textLengthMax - 1;
+  return hasWholeText ? answerOrder({ line: 0, text: lesson.text, answers: lesson.answers.map((text) => ({ text })) as Answer[] }) : null;
 }
 
 function roundOf({ question, ballots }: Poll, round: number): Round | null {

@@ -61,6 +61,8 @@ export interface Question {
   };
   /** The texts of a question of a lesson, for the table of votes. */
   readonly lesson?: { readonly title: string; readonly text: string; readonly answers: readonly string[] };
+  /** Its answers in the order in which they are shown, also for the table of votes. */
+  readonly order?: readonly number[];
   /** A device may choose more than one answer. */
   readonly several?: boolean;
   /** Votes are accepted. */

@@ -2,12 +2,14 @@
 import { create } from "@bufbuild/protobuf";
 import { untrack } from "svelte";
 import { t } from "../../../i18n";
+import { answerOrder } from "../../../lesson/answerOrder";
 import { hasSeveralRight, rightAnswers } from "../../../lesson/lesson";
 import type { LessonPlayer } from "../../../lesson/lessonPlayer";
 import { cutText } from "../../../model/state/bytes";
 import { RunSchema, type Run } from "../../../pb/sessionpb/v1/run_pb";
 import { continues } from "../../../source/simulation/branchLists";
 import { encodeShareLink } from "../../../source/runs/shareLink";
+import { textLengthMax } from "../../../source/votes/polls";
 import { learn } from "../lessons/learn.svelte";
 import { liveConnection } from "../../live/connection/liveConnection.svelte";
 import { presenting } from "../../session/navigation/presenting.svelte";
@@ -27,8 +29,6 @@ const pausedMillis = 50;
 /** The server accepts 64 KB in one message, and as much that continues a run, in up to 100 messages. */
 const runLengthMax = 60_000;
 const addedMax = 90;
-/** The server keeps no more of each text of a question. */
-const textLengthMax = 500;
 /** A position must stay as small as the message of a student. */
 const noteLengthMax = 200;
 
@@ -92,7 +92,7 @@ class Teaching {
     const [id, answers] = [questionId(player), question.answers.length];
     const key = `${file ? sharedFile.id : ""} ${id} ${answers}`;
     if (!firstWordings.has(key)) firstWordings.set(key, lesson);
-    return { id, answers, several: hasSeveralRight(question), lesson: firstWordings.get(key) };
+    return { id, answers, several: hasSeveralRight(question), order: answerOrder(question), lesson: firstWordings.get(key) };
   });
   readonly #source = $derived(shownSource());
   /** Changes with everything that makes it another run. */
