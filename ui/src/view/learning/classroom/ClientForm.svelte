@@ -56,7 +56,7 @@
 {#if !device.clusterId}
   <p role="status">{t("Your teacher starts the cluster soon. Then you can write and read its keys.")}</p>
 {:else}
-  <p>{t("Write and read the keys of your class’s cluster. Its stores run on laptops and tablets around you.")}</p>
+  <p>{t("Write and read the keys of your class’s cluster. Its stores run on the devices around you.")}</p>
   <form onsubmit={write}>
     <label>{t("Key")} <input class="field" bind:value={key} required maxlength="50" autocapitalize="off" autocomplete="off" spellcheck="false" /></label>
     <label>{t("Value")} <input class="field" bind:value maxlength="100" autocapitalize="off" autocomplete="off" spellcheck="false" /></label>

@@ -27,6 +27,8 @@
   const clusters = $derived(ending ? null : classroom.clusters);
   const running = $derived(clusters?.clusters ?? []);
   const isRunning = $derived(running.length > 0);
+  /** Before the start, the devices that could take part but are not ready are usually phones. */
+  const hasClients = $derived(!isRunning && (clusters?.ready ?? 0) < classroom.counts.devices - (classroom.counts.elsewhere ?? 0));
   let chosen = $state("");
   /** A recovered cluster takes the place of the one that was shown, and is the newest. */
   const shown = $derived(running.some((c) => c.id === chosen) ? chosen : (running.at(chosen ? -1 : 0)?.id ?? ""));
@@ -129,6 +131,9 @@
     {/if}
     {#if clusters.problem}<span class="bad" role="alert">{toSentence(fromCore(clusters.problem))}</span>{/if}
     {#if !isRunning}<button class="btn" type="button" onclick={end}>{t("Cancel")}</button>{/if}
+    {#if hasClients}
+      <span>{t("Phones can run stores, too. Ask for volunteers, who press “{button}”.", { button: t("Run a store on this device instead") })}</span>
+    {/if}
   </div>
 {/if}
 

@@ -68,7 +68,7 @@
     {#if !classroom.clusters}
       <div class="button-row">
         <button class="btn" type="button" onclick={() => classroom.send({ clusters: { invite: true } })}>{t("Make a cluster")}</button>
-        <span class="muted">{t("Laptops and tablets run its stores. Phones write and read keys.")}</span>
+        <span class="muted">{t("Laptops and tablets run its stores. Phones write and read keys, or volunteer to run a store.")}</span>
       </div>
     {/if}
     <div><button class="btn" type="button" onclick={() => classroom.setRules({ back: rules.back + 1 })}>{t("Everybody back")}</button></div>
