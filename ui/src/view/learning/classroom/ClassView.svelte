@@ -71,11 +71,12 @@
     const follows = classroom.follows && classroom.shown !== null;
     const classVote = {
       follows,
+      isInterrupted: Boolean(question?.own),
       open: follows && asked?.open === true,
       chosen: asked ? classroom.vote : [],
       results: asked?.results ?? [],
       voters: asked?.voters,
-      choose: (answers: readonly number[]): void => classroom.choose(answers),
+      choose: (answers: readonly number[]): void => void (asked && classroom.choose(answers)),
     };
     learn.classVote = follows || teaches ? classVote : null;
   });
