@@ -62,6 +62,53 @@ test("a class is not asked about requests that cannot arrive", async ({ device }
   await expect(question(teacher)).toBeHidden();
 });
 
+test("a lesson's question waits during the teacher's own, and returns with its votes and its letters", async ({ device }) => {
+  const teacher = await device();
+  await teacher.goto("./#learn/06-missed-write/2");
+  const student = await join(device, await openClass(teacher));
+  await answers(student).last().click();
+  await expect(notices(teacher)).toContainText("1 has answered");
+  await ask(teacher, { text: "Safe?", lines: ["Sure", "Never"], right: ["Sure"] });
+  for (const page of [teacher, student]) await expect(answers(page)).toHaveText([/A\s*Sure/, /B\s*Never/]);
+  await expect(button(teacher, "Show what is right")).toHaveCount(0);
+  await button(teacher, "Show the answers").click();
+  await button(teacher, "Show what is right").click();
+  await button(teacher, "End the question").click();
+
+  await expect(notices(teacher)).toContainText("1 has answered");
+  await expect(answers(student).last()).toHaveAttribute("aria-pressed", "true");
+  const rows = (await downloadVotes(teacher)).map((row) => row.split(",").slice(-6));
+  expect(rows.map((cells) => `${cells[5]} ${cells[0]}`)).toEqual(["A 0", "B 0", "C 1"]);
+});
+
+test("a phone that has volunteered runs its store again in a new tab, unless it has left the class", async ({ device }) => {
+  const { teacher, code } = await teach(device);
+  const phone = await device({ viewport: { width: 390, height: 664 }, hasTouch: true, isMobile: true });
+  await phone.goto(`./#class=${code}`);
+  await button(teacher, "Tools").click();
+  await button(teacher, "Make a cluster").click();
+  await expect(notices(teacher)).toContainText("Phones can run stores, too.");
+  await button(phone, "Run a store on this device instead").click();
+  await button(teacher, "Start the cluster").click();
+  const runsStore = (page: Page): Locator => page.getByRole("heading", { name: /^This device runs S/ });
+  const heading = await runsStore(phone).innerText();
+
+  async function reopen(closed: Page, address: string): Promise<Page> {
+    await closed.close();
+    const page = await closed.context().newPage();
+    await page.goto(address);
+    return page;
+  }
+  let page = phone;
+  for (const address of ["./", phone.url()]) {
+    page = await reopen(page, address);
+    await expect(runsStore(page)).toHaveText(heading);
+  }
+  await button(page, "Your class is a cluster").click();
+  await button(page, "Leave").click();
+  await expect((await reopen(page, "./")).getByLabel("The code that your teacher shows")).toBeVisible();
+});
+
 test("after a restart, a closed class has its question and its votes, and admits only its devices", async ({ device, server }) => {
   const { teacher, code } = await teach(device);
   const [absent, early, late] = [await join(device, code), await join(device, code), await join(device, code)];

@@ -49,6 +49,19 @@ test("a teacher's page leaves a server that asks for no copy, and names the upgr
   expect(classroom.failure).toBe("The server is too old for this page. Upgrade it to raftplay 0.4 or later.");
 });
 
+test("a student whose closed tab was in a class that has ended since is asked for a code, without an error", async () => {
+  const copy = { role: "student", code: "ACDEF", secret: "", device: "a".repeat(64), savedMillis: Date.now() };
+  localStorage.setItem("raftplay.class.a", JSON.stringify(copy));
+  vi.stubGlobal("WebSocket", FakeSocket);
+  const before = FakeSocket.all.length;
+  classroom.enter("", true);
+  const socket = await vi.waitUntil(() => FakeSocket.all.at(before), 60_000);
+  expect(classroom).toMatchObject({ role: "student", code: "ACDEF", device: copy.device, dialogOpen: false });
+  socket.onmessage!({ data: JSON.stringify({ failure: "there is no class with this code" }) } as never);
+  vi.unstubAllGlobals();
+  expect(classroom).toMatchObject({ role: "", failure: "", dialogOpen: true });
+});
+
 test("the notice of a locked class goes with the lock, also in another language", async () => {
   const { rules } = classroom;
   Object.assign(classroom, { role: "student", connected: true, shown: { pageVersion } });

@@ -7,7 +7,10 @@
 
   let classroom = $state.raw<typeof import("./ClassView.svelte").classroom | null>(null);
 
-  /** Joins the class with a code, or returns to that of this tab. asks: otherwise it offers to join one. Resolves with a sentence if it fails. */
+  /**
+   * Joins the class with a code, or returns to that of this tab. asks: otherwise it returns to that of a closed tab, or offers to join one.
+   * Resolves with a sentence if it fails.
+   */
   export async function enterClass(code: string, asks = true): Promise<Wording> {
     const part = await import("./ClassView.svelte").catch(() => null);
     if (!part) return () => joinSentences([t("The classroom could not be loaded."), loadAdvice()]);
@@ -20,12 +23,15 @@
 
 <script lang="ts">
   import { onMount } from "svelte";
+  import { address } from "../../session/navigation/address";
   import { router } from "../../session/navigation/router.svelte";
   import { joinSentences } from "../../../model/words/format";
   import { formatRoute, lessonRoute } from "../../../model/navigation/route";
   import { wasInClass } from "./classOfTab";
   import { serverClasses } from "./serverClasses";
 
+  /** The browser's history has the addresses that a page had in a class. */
+  const isOfClass = /^#(teacher|class)(\/|$)/.test(address.hash());
   let allowed = $state<boolean>();
   const explains = $derived(allowed === false && formatRoute(router.route) === formatRoute(lessonRoute()));
 
@@ -33,7 +39,7 @@
     const classes = await serverClasses();
     allowed = classes?.isAllowed;
     // Somebody who opens the page during a class probably wants to join it, unless the address names something else.
-    if (classes?.isOpen && !classroom) void open(!router.wasLinked);
+    if (classes?.isOpen && !classroom) void open(!router.wasLinked || isOfClass);
     // A server that was restarted has no class until its teacher's page is back.
     else if (allowed && wasInClass() && !classroom) void open(false);
   });

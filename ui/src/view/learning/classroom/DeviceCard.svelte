@@ -4,6 +4,7 @@
   import { storeName } from "../../../model/words/describe";
   import { toSentence } from "../../../model/words/format";
   import { address } from "../../session/navigation/address";
+  import { classroom } from "./classroom.svelte";
   import ClientForm from "./ClientForm.svelte";
   import { device, isPhone } from "./device.svelte";
   import StoreKnowledge from "./StoreKnowledge.svelte";
@@ -15,7 +16,7 @@
 <div class="card">
   {#if !isStore}
     <ClientForm />
-    <button class="btn" type="button" onclick={() => (device.isStore = true)}>{t("Run a store on this device instead")}</button>
+    <button class="btn" type="button" onclick={() => classroom.volunteer()}>{t("Run a store on this device instead")}</button>
   {:else}
     <h2>{status.storeId ? t("This device runs {store}", { store }) : t("This device can run a store")}</h2>
     {#if status.failure}

@@ -82,6 +82,8 @@ class Classroom {
   });
   /** This student tries something alone. */
   away = $state(false);
+  /** This student's phone runs a store when the class is a cluster. It is changed with volunteer(). */
+  hasVolunteered = $state(false);
 
   readonly teaches = $derived(this.role === "teacher");
   readonly follows = $derived(this.role === "student" && !this.away && !this.clusters);
@@ -119,6 +121,8 @@ class Classroom {
   #stopWatching: (() => void) | null = null;
   #lost = 0;
   #first = true;
+  /** The page tries the class of a closed tab, which may have ended since. Nobody has asked for it, so a refusal is no failure. */
+  #isReturning = false;
 
   constructor() {
     onLeaving(() => this.#saveTimer && this.#save());
@@ -128,13 +132,23 @@ class Classroom {
     });
   }
 
-  /** Joins the class that an address names, returns to the class of this tab, or asks. */
+  /** Joins the class that an address names, returns to the class of this tab, or else to that of a closed tab, or asks. */
   enter(linked: string, asks: boolean): void {
     const saved = this.#memberships.load();
     this.device ||= saved?.device ?? "";
     if (linked && codeIn(linked) !== this.code) this.join(linked);
     else if (!this.role && saved?.role) this.resume(saved);
-    else this.dialogOpen ||= asks && !linked;
+    else if (asks && !linked) void this.#returnOrAsk();
+  }
+
+  async #returnOrAsk(): Promise<void> {
+    const { role } = this;
+    const student = role ? null : await this.#memberships.closedStudent();
+    if (this.role !== role) return;
+    if (!student) return void (this.dialogOpen = true);
+    this.#lost = lostMax;
+    this.resume(student);
+    this.#isReturning = true;
   }
 
   /** Continues as what this tab was before a reload, or as the teacher of closedClass. */
@@ -147,11 +161,10 @@ class Classroom {
     this.#enter(role, code);
     Object.assign(this, { secret, isRemembered, clusters: saved.clusters ?? null, dialogOpen: false });
     this.areClustersSaved = this.clusters !== null;
-    this.#ownName = saved.ownName ?? "";
     this.#roomCopy = readCopy(saved.roomCopy).filter((section) => !isPoll(section));
     this.#step = saved.step ?? null;
     this.notes = { ...noNotes, ...saved.notes };
-    this.#memberships.continueAs(saved);
+    this.#continueAs(saved);
     if (this.teaches) this.votes = new ClassVotes(saved, () => this.#save());
     this.#connectAfter(Promise.resolve(this.votes?.opened));
   }
@@ -166,11 +179,15 @@ class Classroom {
     this.#lost = lostMax;
     this.#enter("student", code);
     this.#memberships.release();
-    this.#connectAfter(this.#memberships.findStudent(code, this.device), (before) => {
-      if (before) this.#memberships.continueAs(before);
-      this.device = before?.device ?? "";
-      this.#ownName = before?.ownName ?? "";
-    });
+    this.#connectAfter(this.#memberships.findStudent(code, this.device), (before) => this.#continueAs(before));
+  }
+
+  /** With null, this tab is a new device. */
+  #continueAs(member: Membership | null): void {
+    if (member) this.#memberships.continueAs(member);
+    this.device = member?.device ?? "";
+    this.#ownName = member?.ownName ?? "";
+    this.hasVolunteered = member?.hasVolunteered === true;
   }
 
   open(): void {
@@ -206,6 +223,11 @@ class Classroom {
   rename(name: string): void {
     this.#ownName = name;
     this.send({ name });
+  }
+
+  volunteer(): void {
+    this.hasVolunteered = true;
+    this.#save();
   }
 
   /** Replaces this student's vote. If the question takes one answer, the last one counts. */
@@ -249,7 +271,7 @@ class Classroom {
     if (this.teaches) {
       this.send({ end: true });
       this.#memberships.forget(this.code);
-    }
+    } else this.#memberships.markLeft(this.code);
     this.#leave("");
     this.votes = null;
   }
@@ -257,6 +279,7 @@ class Classroom {
   #enter(role: Membership["role"], code: string): void {
     Object.assign(this, { role, code, failure: "", away: false, shown: null, position: null, question: null, rules: noRules, timerEnds: 0, name: "", clusters: null });
     Object.assign(this, { counts: noCounts, closedClass: null, votes: null });
+    this.#isReturning = false;
     this.#forgetRecord();
     this.#disconnect();
   }
@@ -345,8 +368,10 @@ class Classroom {
       this.clustersEnded = ended;
       if (ended) this.#memberships.forget(this.code);
       if (ended || this.#lost++ >= lostMax) this.#leave(news.failure);
+      if (this.#isReturning) this.failure = "";
       return;
     }
+    this.#isReturning = false;
     // The first message of a connection has everything that there is, so what it lacks no longer holds.
     if (this.#first) news = { question: null, rules: noRules, ...news };
     if (this.teaches && news.code) this.votes ??= new ClassVotes({ code: news.code }, () => this.#save());
@@ -415,7 +440,7 @@ class Classroom {
     const { role, code, secret, device, clusters, notes, isRemembered, votes } = this;
     if (this.teaches) votes?.keep();
     const ofTeacher = { secret, isRemembered, votesId: votes?.id, clusters, notes, roomCopy: this.#roomCopy, step: this.#step };
-    const ofRole = this.teaches ? ofTeacher : { ownName: this.#ownName };
+    const ofRole = this.teaches ? ofTeacher : { ownName: this.#ownName, hasVolunteered: this.hasVolunteered };
     this.#memberships.save({ role, code, secret: "", device, ...ofRole });
   }
 }

@@ -19,8 +19,8 @@ export const isPhone = Math.min(screen.width, screen.height) <= phoneWidthMax;
 const nothing: Source = { start() {}, send: () => Promise.resolve(null), restart() {}, knownPosition: null, events: null, stop() {} };
 
 class Device {
-  /** Phones lock themselves, which would stop their stores. */
-  isStore = $state(!isPhone);
+  /** Phones lock themselves, which would stop their stores, so they have to volunteer. */
+  readonly isStore = $derived(!isPhone || classroom.hasVolunteered);
   status = $state.raw(noStore);
   readonly #takesPart = $derived(classroom.role === "student" && classroom.clusters !== null && classroom.device !== "");
   #clusterBefore = "";

@@ -59,6 +59,17 @@ describe("a new tab", () => {
     expect(await new Tab().findStudent(code, "")).toBeNull();
   });
 
+  it("returns by itself to the class of a closed tab, unless the student has left it or teaches it", async () => {
+    const [first, tab] = [new Tab(student("a")), new Tab()];
+    expect(await tab.closedStudent()).toBeNull();
+    first.release();
+    expect(await tab.closedStudent()).toMatchObject(student("a"));
+    expect(await new Tab({ ...teacher, isRemembered: false }).closedStudent()).toBeNull();
+    first.markLeft(code);
+    expect(await tab.closedStudent()).toBeNull();
+    expect(await tab.findStudent(code, "")).toMatchObject(student("a"));
+  });
+
   it("is another student than a tab that opens at the same time", async () => {
     for (const letter of "ab") new Tab(student(letter)).release();
     const found = await Promise.all([new Tab(), new Tab()].map((tab) => tab.findStudent(code, "")));

@@ -29,12 +29,16 @@ export interface Membership {
   readonly step?: Shown | null;
   /** The name that the student has typed, which only one server knows. */
   readonly ownName?: string;
+  /** The student's phone runs a store when the class is a cluster. */
+  readonly hasVolunteered?: boolean;
   /** Only in a copy: the value of storeDeviceKey in its tab. */
   readonly storeDevice?: string;
 }
 
 interface Copy extends Membership {
   readonly savedMillis: number;
+  /** The student has chosen to leave. With the code, they are still the same device, and have no second vote. */
+  readonly hasLeft?: boolean;
 }
 
 const copyPrefix = `${tabKey}.`;
@@ -89,6 +93,19 @@ export class Memberships {
   forget(code: string): void {
     if (this.#teachers()[0]?.code === code) this.#secrets.delete(secretName);
     for (const copy of copies()) if (copy.code === code) localStorage.removeItem(copyPrefix + nameOf(copy));
+  }
+
+  /** No new tab returns to this class by itself. */
+  markLeft(code: string): void {
+    for (const copy of copies().filter((copy) => copy.code === code)) {
+      attempt(() => localStorage.setItem(copyPrefix + nameOf(copy), JSON.stringify({ ...copy, hasLeft: true })));
+    }
+  }
+
+  /** The most recent student whose tab was closed during a class. A teacher who has tried their class as a student is not one. */
+  async closedStudent(): Promise<Membership | null> {
+    const taught = this.#teachers().map(({ code }) => code);
+    return this.#firstFree(copies().filter(({ code, hasLeft }) => !hasLeft && !taught.includes(code)));
   }
 
   /** Continues as a member, unless another tab answers that it is this one, such as the tab of which this is a duplicate. */
