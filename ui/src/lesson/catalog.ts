@@ -43,7 +43,9 @@ export function parseCatalog(source: string): Catalog {
     const lastStep = Number(/^to step (\d{1,3})$/i.exec(link?.attributes.title?.trim() ?? "")?.[1]) || undefined;
     if (lesson && line.startsWith(title)) sections.at(-1)?.lessons.push({ ...lesson, lastStep, title, note: line.slice(title.length).replace(/^\s*·/, "").trim() });
   }
-  const isChallenge = (s: Chapter) => s.lessons.some((l) => l.name.startsWith("challenge-") && l.step === 0);
+  const all = sections.flatMap((s) => s.lessons).filter((l) => l.step === 0);
+  // A teacher's chapter may have challenges among its lessons, or repeat those of the course.
+  const isChallenge = (s: Chapter) => s.lessons.every((l) => l.name.startsWith("challenge-") && isFirstListing(l, all));
   const isScenes = (s: Chapter) => s.lessons.some((l) => l.step > 0);
   return {
     chapters: sections.filter((s) => s.lessons.length > 0 && !isChallenge(s) && !isScenes(s)),
@@ -51,6 +53,15 @@ export function parseCatalog(source: string): Catalog {
     scenes: sections.filter(isScenes).flatMap((s) => s.lessons),
     problem: /<!-- problem: (.*) -->\s*$/.exec(source)?.[1] ?? "",
   };
+}
+
+const isFirstListing = (item: CatalogItem, all: readonly CatalogItem[]): boolean => all.find(({ name }) => name === item.name) === item;
+
+/** The lessons in the order of their numbers. What a later chapter lists again keeps the number that it has. */
+export function numberedLessons({ chapters, challenges }: Catalog): CatalogItem[] {
+  const listed = chapters.flatMap(({ lessons }) => lessons);
+  const all = [...challenges, ...listed];
+  return listed.filter((item) => isFirstListing(item, all));
 }
 
 /** The list with other texts. The function also gets what the text belongs to. */

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { parseCatalog } from "./catalog";
+import { numberedLessons, parseCatalog } from "./catalog";
 import type { Step } from "./lesson";
 import { parseLesson } from "./parseLesson";
 
@@ -104,6 +104,15 @@ test.each([
   ["Text\n\n<!--\n\n-->\n~~~\n1 s", 14, "is missing"],
 ])("%j has a mistake in line %i", (text, line, words) => {
   expect(parseLesson(start + text).mistakes).toEqual([{ line, sentence: expect.stringContaining(words) as string }]);
+});
+
+test("lessons and challenges that a teacher's chapter lists again keep their numbers", () => {
+  const sections = { Course: ["a", "b"], Challenges: ["challenge-1"], "Week 1": ["b", "mine", "challenge-1"], "Week 2": ["challenge-1"] };
+  const lines = Object.entries(sections).flatMap(([title, names]) => [`## ${title}`, ...names.map((name) => `- [T](${name}.md)`)]);
+  const catalog = parseCatalog(lines.join("\n"));
+  expect(catalog.chapters.map(({ title, lessons }) => `${title}: ${lessons.length}`)).toEqual(["Course: 2", "Week 1: 3", "Week 2: 1"]);
+  expect(numberedLessons(catalog).map(({ name }) => name)).toEqual(["a", "b", "mine"]);
+  expect(catalog.challenges).toHaveLength(1);
 });
 
 test("a list of lessons may use any Markdown, and names have one spelling", () => {

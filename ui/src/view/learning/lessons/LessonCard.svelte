@@ -23,8 +23,7 @@
   const step = $derived(learn.step);
   /** In the original language. */
   const original = $derived(learn.player?.step);
-  const number = $derived(learn.chapter ? learn.items.indexOf(learn.item!) + 1 : 0);
-  const lessonsTotal = $derived(learn.catalog?.chapters.reduce((sum, c) => sum + c.lessons.length, 0) ?? 0);
+  const number = $derived(learn.numbered.indexOf(learn.item!) + 1);
   const title = $derived(learn.lesson?.title || learn.item?.title || decodeName(learn.name));
   const mistake = $derived(learn.player?.mistake ?? learn.lesson?.mistakes[0] ?? null);
 
@@ -35,7 +34,7 @@
   const isHomework = $derived(learn.lesson?.isHomework === true);
   /** The lesson, if its author has dropped it on this page. */
   const own = $derived(learn.origin === "file" && !follows && !!learn.player && !isHomework);
-  const waitsForAnswer = $derived(!!step?.question && !!learn.player && (isHomework || !learn.player.chosen));
+  const waitsForAnswer = $derived(!!step?.question && !!learn.player && (isHomework || !learn.player.chosen) && !classVote?.isInterrupted);
   const several = $derived(!!step?.question && hasSeveralRight(step.question));
   /** Otherwise, the look of the answers would show which of them name something that exists. */
   const namedInAnswers = $derived(original?.question ? namedIn(original.question.answers.map((a) => a.text), learn.player!.lesson, learn.written) : []);
@@ -92,7 +91,7 @@
   <div class="content" bind:this={card}>
     <nav>
       <button class="as-link" type="button" onclick={() => void learn.open()}>{t("All lessons")}</button>
-      {#if number > 0}<span class="muted">{t("Lesson {number} of {total}", { number, total: lessonsTotal })}</span>{:else if learn.item}<span class="muted">{t("Challenge")}</span>{/if}
+      {#if number > 0}<span class="muted">{t("Lesson {number} of {total}", { number, total: learn.numbered.length })}</span>{:else if learn.item}<span class="muted">{t("Challenge")}</span>{/if}
       {#if learn.player && !follows}<button class="as-link" type="button" disabled={learn.starting} title={t("Continue with this cluster in the playground")} onclick={tryThings}>{t("Let me try things")}</button>{/if}
     </nav>
     {#if learn.isFromStranger}<p class="note origin">{t("This lesson comes from a link. Its sender wrote it, not raftplay.")}</p>{/if}
@@ -106,7 +105,9 @@
       {#if learn.player.stepIndex === 0}<p class="muted"><LessonText text={learn.lesson!.promise} /></p>{/if}
       <p class="text"><LessonText text={step.text} linked /></p>
 
-      {#if step.question}
+      {#if step.question && classVote?.isInterrupted}
+        {#if !follows}<p class="note">{t("The lesson’s question returns when you end your own.")}</p>{/if}
+      {:else if step.question}
         <section class="question" aria-label={isHomework ? t("Question") : t("Prediction")}>
           <h3><LessonText text={step.question.text} inline linked /></h3>
           {#if several && waitsForAnswer}<p class="note">{follows ? t("Several answers are right. Each tick is part of your vote at once.") : t("Several answers are right. Tick each right one.")}</p>{/if}

@@ -28,15 +28,21 @@
     if (files.length > 0) void openFiles(files);
   }
 
+  function numberOf({ name }: CatalogItem): number {
+    const numberIn = (items: readonly CatalogItem[]) => items.findIndex((item) => item.name === name) + 1;
+    return numberIn(learn.numbered) || numberIn(learn.catalog!.challenges);
+  }
+
   function open(item: CatalogItem): void {
+    learn.chosenChapter = learn.catalog!.chapters.find(({ lessons }) => lessons.includes(item))?.lessons ?? [];
     void learn.open(item.name, learn.progress.at?.name === item.name ? learn.progress.at.step : 0);
   }
 </script>
 
-{#snippet lesson(item: CatalogItem, number: number)}
+{#snippet lesson(item: CatalogItem)}
   <li>
     <button type="button" class={{ next: item === next }} onclick={() => open(item)}>
-      <span class="muted number">{number}</span>
+      <span class="muted number">{numberOf(item)}</span>
       <span class="title">{item.title}</span>
       {#if finished.has(item.name)}<Check aria-label={t("Finished")} />{:else}<span class="muted">{learn.progress.seen.includes(item.name) ? t("seen, not solved") : item.note}</span>{/if}
     </button>
@@ -57,7 +63,7 @@
         {#each learn.catalog.chapters as chapter (chapter)}
           <div role="listitem" class="chapter">
             <h3>{chapter.title}</h3>
-            <ol aria-label={chapter.title}>{#each chapter.lessons as item (item)}{@render lesson(item, learn.items.indexOf(item) + 1)}{/each}</ol>
+            <ol aria-label={chapter.title}>{#each chapter.lessons as item (item)}{@render lesson(item)}{/each}</ol>
           </div>
         {/each}
       </div>
@@ -65,7 +71,7 @@
     <section class="challenges">
       <h3 id="challenges">{t("Challenges")}</h3>
       <p class="muted">{t("Can you do it with fewer commands than the best known solution?")}</p>
-      <ol aria-labelledby="challenges">{#each learn.catalog.challenges as item, at (item)}{@render lesson(item, at + 1)}{/each}</ol>
+      <ol aria-labelledby="challenges">{#each learn.catalog.challenges as item (item)}{@render lesson(item)}{/each}</ol>
     </section>
   {/if}
   <section class="challenges intro">

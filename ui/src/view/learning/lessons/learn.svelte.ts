@@ -1,6 +1,6 @@
 /** The lesson that is open, and the list of all lessons. */
 import { fromCore, t, tn } from "../../../i18n";
-import { lessonsFolder, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../../lesson/catalog";
+import { lessonsFolder, numberedLessons, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../../lesson/catalog";
 import type { CheckedLesson } from "../../../lesson/checkLesson";
 import { answersAfterPress, hasSeveralRight, waitCommand, type Lesson, type Mistake } from "../../../lesson/lesson";
 import { LessonPlayer } from "../../../lesson/lessonPlayer";
@@ -80,6 +80,8 @@ export async function loadDrafts(): Promise<Draft[]> {
 interface ClassVote {
   /** This page follows a teacher's, which decides about the step, and when to say what is right. */
   readonly follows: boolean;
+  /** The teacher has asked a question of their own, and the lesson's waits until that has ended. */
+  readonly isInterrupted: boolean;
   /** This page can vote. */
   readonly open: boolean;
   /** The answers that this page has voted for. */
@@ -149,10 +151,16 @@ class Learn {
   });
 
   readonly opening = $derived(this.name === firstMinute && this.origin === "course");
-  readonly items = $derived<readonly CatalogItem[]>(this.catalog ? [...this.catalog.chapters.flatMap((c) => c.lessons), ...this.catalog.challenges] : []);
+  readonly numbered = $derived(this.catalog ? numberedLessons(this.catalog) : []);
+  readonly items = $derived([...this.numbered, ...(this.catalog?.challenges ?? [])]);
   readonly item = $derived(this.origin === "course" ? this.items.find((i) => i.name === this.name) : undefined);
-  readonly chapter = $derived(this.catalog?.chapters.find((c) => this.item && c.lessons.includes(this.item)));
-  readonly following = $derived(this.origin === "course" ? this.items[this.items.findIndex((i) => i.name === this.name) + 1] : undefined);
+  /** The chapter in which the reader has chosen a lesson. That of a teacher may have the course's lessons in another order. */
+  chosenChapter = $state.raw<readonly CatalogItem[]>([]);
+  readonly following = $derived.by(() => {
+    if (this.origin !== "course") return undefined;
+    const inChapter = this.chosenChapter.find((_, at) => this.chosenChapter[at - 1]?.name === this.name);
+    return inChapter ?? this.items[this.items.indexOf(this.item!) + 1];
+  });
   /** The first lesson that is not finished. */
   readonly nextUnfinished = $derived(this.items.find((i) => !this.progress.finished.includes(i.name)));
 
@@ -481,7 +489,7 @@ class Learn {
     const player = this.current?.player;
     const names = [storeName(storeId), `S${storeId}`];
     const answer = player?.step.question?.answers.findIndex((a) => names.includes(a.text)) ?? -1;
-    if (!player || player.running || player.chosen || answer < 0 || player.lesson.isHomework) return false;
+    if (!player || player.running || player.chosen || answer < 0 || player.lesson.isHomework || this.classVote?.isInterrupted) return false;
     this.press(answer);
     return true;
   }
