@@ -61,7 +61,8 @@ for (const release of releasesWith("class-record.json.gz")) {
     await writeStorage(page, teacher);
     await page.goto("./");
     await expect(notices(page)).toContainText("2 have answered");
-    expect(await downloadVotes(page)).toEqual(votes);
+    // A later version may add columns.
+    expect((await downloadVotes(page)).map((row, at) => row.slice(0, votes[at]?.length))).toEqual(votes);
 
     const stranger = await otherBrowser();
     await stranger.goto(`./#class=${code}`);

@@ -137,7 +137,7 @@ test("the CSV file has the teacher's points, says what is open or identical, and
   const time = "2027-01-15T08:00:00.000Z";
   expect(gradesCsv(key, rows, findings).split("\r\n").slice(1)).toEqual([
     `'=1+1,,mal.txt,${time},0,0,,4,0,0,,Question 3 has no points yet. Task 1 is identical in 2 hand-ins.,,,"'@SUM(A1), ""x""\nmore"`,
-    `Ada,,ada.txt,${time},1,2,2.5,4,1,0.5,11,Task 1 is identical in 2 hand-ins.,Three,"Followers; Candidates",They overlap.`,
+    `Ada,,ada.txt,${time},1,2,2.5,4,1,0.5,11,Task 1 is identical in 2 hand-ins.,Three,Followers; Candidates,They overlap.`,
     "",
   ]);
 });

@@ -5,7 +5,7 @@ const formula = /^[\s\p{Z}\p{C}]*[\t\r=+\-@＝＋－＠]/u;
 
 function asText(value: string | number): string {
   const cell = formula.test(`${value}`) ? `'${value}` : `${value}`;
-  return /^\s|[",;\t\r\n]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
+  return /^\s|[",\r\n]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
 }
 
 /** Without the byte order mark, Excel would not read it as UTF-8. */

@@ -34,9 +34,8 @@ const lesson = { title: "", text: "How do the others notice?", answers: ["x", "y
 
 test.each<[string, object, string]>([
   ["a lesson's question", { lesson, order: [2, 0, 1] }, "Az0 Bx0 Cy1"],
-  ["one that 0.4 has stored", { lesson }, "Ax0 Bz0 Cy1"],
-  ["one with a damaged order", { lesson, order: [0, 0, 7] }, "Ax0 Bz0 Cy1"],
-  ["one of 0.4 whose text was cut", { lesson: { ...lesson, text: "?".repeat(500) } }, "x0 y1 z0"],
+  ["one that 0.4 has stored", { lesson }, "x0 y1 z0"],
+  ["one with a damaged order", { lesson, order: [0, 0, 7] }, "x0 y1 z0"],
   ["a typed question", { own: { text: "?", answers: lesson.answers } }, "Ax0 By1 Cz0"],
   ["a question about stores", { own: { text: "?", answers: [] } }, "S10 S21 S30"],
 ])("the table has the letters and the order that the class saw, for %s", (_, fields, expected) => {

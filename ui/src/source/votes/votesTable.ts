@@ -1,21 +1,17 @@
 /** A class's votes as a file for a spreadsheet. classVotes.spec.ts compares it with that of server/internal/classroom/room/votes_table.go. */
-import { answerOrder } from "../../lesson/answerOrder";
-import type { Answer } from "../../lesson/lesson";
-import { pollsWithVotes, textLengthMax, type Poll, type PolledQuestion, type RoomCopy } from "./polls";
+import { toCsv } from "../files/csv";
+import { pollsWithVotes, type Poll, type PolledQuestion, type RoomCopy } from "./polls";
 
 const head = "Number,Lesson,Question,Answer,First vote,Second vote,Voters in first vote,Voters in second vote,Right,Letter";
-/** What a spreadsheet may compute. */
-const formula = /^[\s\p{Z}\p{C}]*[\t\r=+\-@＝＋－＠]/u;
 
 interface Round {
   readonly votes: readonly number[];
   readonly voters: number;
 }
 
-/** Without the byte order mark, Excel would not read it as UTF-8. */
 export function votesCsv(copy: RoomCopy): string {
   const rows = pollsWithVotes(copy).flatMap((poll, at) => rowsOf(poll, at + 1));
-  return `\ufeff${[head, ...rows.map((row) => row.map(asText).join(","))].join("\r\n")}\r\n`;
+  return toCsv([head.split(","), ...rows]);
 }
 
 /** The cells of a round stay empty if that has not begun. */
@@ -34,13 +30,10 @@ function rowsOf(poll: Poll, number: number): (string | number)[][] {
 
 /** The answers that the class has seen as A, B and so on. It is null for stores, which have no letters, and if the order is not known. */
 function letteredOrder(question: PolledQuestion): readonly number[] | null {
-  const { order, own, lesson } = question;
+  const { order, own } = question;
   const written = [...textsOf(question).answers.keys()];
   if (Array.isArray(order) && String(order.toSorted((a, b) => a - b)) === String(written)) return order;
-  if (own?.answers?.length) return written;
-  // The order follows from the question's text. A text that was cut may also have lost half a character, or a space.
-  const hasWholeText = lesson && lesson.text.length < textLengthMax - 1;
-  return hasWholeText ? answerOrder({ line: 0, text: lesson.text, answers: lesson.answers.map((text) => ({ text })) as Answer[] }) : null;
+  return own?.answers?.length ? written : null;
 }
 
 function roundOf({ question, ballots }: Poll, round: number): Round | null {
@@ -58,9 +51,4 @@ function textsOf({ id, answers, own, lesson }: PolledQuestion): NonNullable<Poll
   const named = own?.stores ?? own?.answers ?? [];
   const texts = Array.from({ length: answers }, (_, at) => named[at] ?? `${own ? "S" : "Answer "}${at + 1}`);
   return { title: "", text: own?.text ?? id, answers: texts };
-}
-
-function asText(value: string | number): string {
-  const cell = formula.test(`${value}`) ? `'${value}` : `${value}`;
-  return /^\s|[",\r\n]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
 }
