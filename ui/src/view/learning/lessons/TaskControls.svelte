@@ -69,7 +69,7 @@
       <button
         class={["btn time", { primary: actions > 0 && !onScreen.playing && !learn.lost }]}
         type="button"
-        disabled={!hasBegun && !learn.player?.running}
+        disabled={!hasBegun && !(learn.player?.running && onScreen.seq > 0)}
         onclick={() => (onScreen.playing || learn.player?.running ? playback.toggle() : void learn.run(waitCommand))}
       >
         {#if onScreen.playing}
