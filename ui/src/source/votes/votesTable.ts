@@ -1,19 +1,17 @@
 /** A class's votes as a file for a spreadsheet. classVotes.spec.ts compares it with that of server/internal/classroom/room/votes_table.go. */
+import { toCsv } from "../files/csv";
 import { pollsWithVotes, type Poll, type PolledQuestion, type RoomCopy } from "./polls";
 
-const head = "Number,Lesson,Question,Answer,First vote,Second vote,Voters in first vote,Voters in second vote,Right";
-/** What a spreadsheet may compute. */
-const formula = /^[\s\p{Z}\p{C}]*[\t\r=+\-@＝＋－＠]/u;
+const head = "Number,Lesson,Question,Answer,First vote,Second vote,Voters in first vote,Voters in second vote,Right,Letter";
 
 interface Round {
   readonly votes: readonly number[];
   readonly voters: number;
 }
 
-/** Without the byte order mark, Excel would not read it as UTF-8. */
 export function votesCsv(copy: RoomCopy): string {
   const rows = pollsWithVotes(copy).flatMap((poll, at) => rowsOf(poll, at + 1));
-  return `\ufeff${[head, ...rows.map((row) => row.map(asText).join(","))].join("\r\n")}\r\n`;
+  return toCsv([head.split(","), ...rows]);
 }
 
 /** The cells of a round stay empty if that has not begun. */
@@ -21,11 +19,21 @@ function rowsOf(poll: Poll, number: number): (string | number)[][] {
   const { title, text, answers } = textsOf(poll.question);
   const { right = [] } = poll.question;
   const rounds = [roundOf(poll, 0), roundOf(poll, 1)];
-  return answers.map((answer, at) => {
+  const lettered = letteredOrder(poll.question);
+  return (lettered ?? [...answers.keys()]).map((at, place) => {
     const verdict = right.includes(at) ? "yes" : "no";
     const counts = [...rounds.map((round) => round?.votes[at] ?? ""), ...rounds.map((round) => round?.voters ?? "")];
-    return [number, title, text, answer, ...counts, right.length > 0 ? verdict : ""];
+    const letter = lettered ? String.fromCharCode(65 + place) : "";
+    return [number, title, text, answers[at], ...counts, right.length > 0 ? verdict : "", letter];
   });
+}
+
+/** The answers that the class has seen as A, B and so on. It is null for stores, which have no letters, and if the order is not known. */
+function letteredOrder(question: PolledQuestion): readonly number[] | null {
+  const { order, own } = question;
+  const written = [...textsOf(question).answers.keys()];
+  if (Array.isArray(order) && String(order.toSorted((a, b) => a - b)) === String(written)) return order;
+  return own?.answers?.length ? written : null;
 }
 
 function roundOf({ question, ballots }: Poll, round: number): Round | null {
@@ -43,9 +51,4 @@ function textsOf({ id, answers, own, lesson }: PolledQuestion): NonNullable<Poll
   const named = own?.stores ?? own?.answers ?? [];
   const texts = Array.from({ length: answers }, (_, at) => named[at] ?? `${own ? "S" : "Answer "}${at + 1}`);
   return { title: "", text: own?.text ?? id, answers: texts };
-}
-
-function asText(value: string | number): string {
-  const cell = formula.test(`${value}`) ? `'${value}` : `${value}`;
-  return /^\s|[",\r\n]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
 }
