@@ -32,6 +32,9 @@ export interface CatalogItem {
   readonly lastStep?: number;
 }
 
+/** The lecture and its homework are listed for teachers. They have no numbers, and the course does not lead to them. */
+export const isInCourse = ({ name }: CatalogItem): boolean => name !== "lecture" && name !== "lecture-homework";
+
 export function parseCatalog(source: string): Catalog {
   const sections: { title: string; lessons: CatalogItem[] }[] = [];
   for (const { tag, children } of elements(parseBlocks(visibleLines(source).join("\n")))) {

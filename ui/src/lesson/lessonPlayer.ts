@@ -49,7 +49,7 @@ interface Instant {
 interface Position extends Instant {
   /** With the position in steps and time. */
   readonly run: Run;
-  /** Which of the lesson's clusters it is, from 0. */
+  /** Which of the lesson's clusters it is: the number of the step that has started it. */
   readonly cluster: number;
   /** See LessonPlayer.otherRun. */
   readonly otherRun: Run | undefined;
@@ -58,6 +58,19 @@ interface Position extends Instant {
 const scriptWatch = 1;
 
 const actionsIn = (run: Run | undefined): number => run?.actions.length ?? 0;
+
+/** The step from which a lesson has to be played to get to another: the latest scene after which no step refers to one before it. */
+function firstNeeded(steps: readonly Step[], index: number): number {
+  let earliest = index;
+  for (let at = steps.length - 1; at > 0; at--) {
+    const { scene, script, task } = steps[at];
+    const lines = [scene?.script ?? [], script, task?.solution ?? [], ...(task?.wrong ?? [])].flat();
+    const referred = [scene?.repeats?.step, scene?.repeats?.from, ...lines.map((line) => (line.kind === "back" ? line.step : undefined))];
+    for (const number of referred) if (number) earliest = Math.min(earliest, number - 1);
+    if (scene && at <= earliest) return at;
+  }
+  return 0;
+}
 
 export class LessonPlayer {
   /** An editor replaces it by a version that has other words, but plays the same. */
@@ -181,13 +194,15 @@ export class LessonPlayer {
   /** Goes to a step, whether or not the reader has finished the current one. */
   async goTo(stepIndex: number): Promise<void> {
     if (stepIndex === this.#target) return;
-    if (stepIndex < this.stepIndex) await this.#revisit(stepIndex);
+    if (stepIndex < this.stepIndex) await this.#goBack(stepIndex);
     else await this.#enterAll(this.running ? this.stepIndex : this.stepIndex + 1, stepIndex);
   }
 
   /** Enters several steps, of which only the last is shown. */
   async #enterAll(first: number, last: number): Promise<void> {
-    for (let i = first; i < last; i++) {
+    // A reader should not wait for clusters that no longer matter.
+    const from = this.#instantly ? first : Math.max(first, firstNeeded(this.lesson.steps, last));
+    for (let i = from; i < last; i++) {
       const entered = this.#enter(i, true);
       const turn = this.#turn;
       this.#target = last;
@@ -205,7 +220,12 @@ export class LessonPlayer {
 
   /** Shows the cluster as it was at the end of the previous step. */
   async back(): Promise<void> {
-    if (this.stepIndex > 0) await this.#revisit(this.stepIndex - 1);
+    if (this.stepIndex > 0) await this.#goBack(this.stepIndex - 1);
+  }
+
+  /** A step that was left out on the way to a later one has to be played first. */
+  #goBack(index: number): Promise<void> {
+    return this.#ends[index] ? this.#revisit(index) : this.#enterAll(0, index);
   }
 
   /** Returns to the end of the current step after the reader has tried something else. */
@@ -388,6 +408,8 @@ export class LessonPlayer {
     const { scene, script, task } = this.step;
     this.running = script.length > 0 || scene !== null;
     this.#changed();
+    // Before the first scene, there is no run to remember.
+    if (!this.lesson.steps.slice(0, index + 1).some((step) => step.scene)) return;
     if (scene || unseen) this.#cluster.holdPicture?.(true);
     if (scene) await this.#startScene(scene, turn);
     else if (script.length > 0 || this.#beginsAfresh(index)) await this.#restore(this.#ends[index - 1]);
@@ -456,7 +478,7 @@ export class LessonPlayer {
       if (mistake) this.#report(mistake.line, mistake.sentence);
       config = withLogs;
     }
-    this.#clusters++;
+    this.#clusters = this.stepIndex + 1;
     this.otherRun = undefined;
     const run = from ? repeatRun(from.run, config, repeats.without, begin!.run) : create(RunSchema, { config });
     await this.#send(scene.settings[0]?.line ?? this.step.line, { case: "reset", value: { run, restorePosition: from !== null } });
@@ -468,7 +490,7 @@ export class LessonPlayer {
   /** Shows the run that this one repeats, as far as the lesson and the reader have played it. */
   async #compare(): Promise<void> {
     const repeated = this.#repeated.get(this.#clusters);
-    const whole = this.#ends.findLast((end) => end.cluster === repeated?.from.cluster);
+    const whole = this.#ends.filter((end) => end.cluster === repeated?.from.cluster).at(-1);
     if (!repeated || !whole) return;
     // A comparison belongs to the run that is shown.
     this.#cluster.holdPicture?.(false);

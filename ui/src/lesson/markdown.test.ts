@@ -6,7 +6,7 @@ import { parseLesson } from "./parseLesson";
 
 const folder = "public/lessons/en/";
 const course = readdirSync(folder)
-  .filter((name) => name !== "README.md")
+  .filter((name) => name.endsWith(".md") && !["README.md", "lecture.md"].includes(name))
   .map((name) => readFileSync(folder + name, "utf8"));
 
 const withoutLines = (source: string): string =>

@@ -13,6 +13,7 @@ import { Simulation } from "../source/simulation/simulation";
 import { StandIn } from "../source/simulation/standIn";
 import type { CommandInit } from "../source/source";
 import { StateViewer } from "../source/stateViewer";
+import { loadIncluded } from "./includeSteps";
 import { LessonPlayer } from "./lessonPlayer";
 import { parseLesson } from "./parseLesson";
 import { WasmCluster } from "../../tools/lessons/wasmCluster";
@@ -49,6 +50,7 @@ async function eventsOfReference(play: () => Promise<unknown>): Promise<string[]
 }
 
 async function playOnReference(text: string): Promise<void> {
+  await loadIncluded(text, async (name) => ({ text: textOf(name) }));
   const player = new LessonPlayer(parseLesson(text), reference, () => {}, { instantly: true });
   reference.onWatchMet = (met) => player.watchMet(met);
   await player.start(player.lesson.steps.length - 1);
@@ -112,7 +114,9 @@ class Visitor {
 }
 
 test("every lesson of the course has an opening", () => {
-  const lessons = readdirSync(new URL("../../public/lessons/en", import.meta.url)).filter((file) => file !== "README.md");
+  const lessons = readdirSync(new URL("../../public/lessons/en", import.meta.url)).filter(
+    (file) => file.endsWith(".md") && file !== "README.md",
+  );
   expect(names.map((name) => `${name}.md`)).toEqual(lessons);
 });
 

@@ -159,7 +159,7 @@ test("a visit", async ({ page, playground }) => {
   await expect.poll(() => storedActions(page)).toBe(actions.length);
   const stored = await readStorage(page);
 
-  const files = readdirSync(join(release, "ui/public/lessons/en")).filter((name) => name !== "README.md");
+  const files = readdirSync(join(release, "ui/public/lessons/en")).filter((name) => name.endsWith(".md") && name !== "README.md");
   save("visit.json.gz", { stored, version, hash, lessons: files.map((name) => name.replace(/\.md$/, "")) } satisfies Visit);
 });
 

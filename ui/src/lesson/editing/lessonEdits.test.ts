@@ -13,7 +13,8 @@ const second = ["Two.", "", "'''", "1 s", "'''"];
 const source = markdown(...head, ...first, ...rule, ...second, ...rule, "Three.");
 
 const folder = "public/lessons/en";
-const course = readdirSync(folder).filter((name) => name !== "README.md");
+/** The lecture has no scene of its own, in which it could name a revision. */
+const course = readdirSync(folder).filter((name) => name.endsWith(".md") && !["README.md", "lecture.md"].includes(name));
 const read = (name: string): string => readFileSync(`${folder}/${name}`, "utf8");
 
 test("a removed step leaves its scene, its commands and its panels to the next one", () => {

@@ -40,7 +40,11 @@ const withLater = (lines: string): string => `${homework}\n---\n\nMore.\n\n~~~\n
 
 test("a step that is only a solution stays without it, and an instruction with a label stays whole", () => {
   const { text } = studentVersion(`${homework}\n---\n\n**Solution:** SECRET\n\n---\n\n**Answer briefly:** Think first.\n`);
-  expect(parseLesson(text).steps.slice(6).map((step) => step.text)).toEqual(["Your teacher has left this step out.", "**Answer briefly:** Think first."]);
+  expect(
+    parseLesson(text)
+      .steps.slice(6)
+      .map((step) => step.text),
+  ).toEqual(["Your teacher has left this step out.", "**Answer briefly:** Think first."]);
 });
 
 const lastSolution = "crash S1\nuntil another store leads\nput city Oslo\nuntil city = Oslo";

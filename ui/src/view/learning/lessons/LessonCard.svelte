@@ -87,11 +87,11 @@
 
 <svelte:window onclickcapture={() => (hasActed = true)} onkeydowncapture={() => (hasActed = true)} />
 
-<div class="card step-card">
+<div class={["card step-card", { "titled-slide": step?.isSlide && step.text.startsWith("#") }]}>
   <div class="content" bind:this={card}>
     <nav>
       <button class="as-link" type="button" onclick={() => void learn.open()}>{t("All lessons")}</button>
-      {#if number > 0}<span class="muted">{t("Lesson {number} of {total}", { number, total: learn.numbered.length })}</span>{:else if learn.item}<span class="muted">{t("Challenge")}</span>{/if}
+      {#if number > 0}<span class="muted">{t("Lesson {number} of {total}", { number, total: learn.numbered.length })}</span>{:else if learn.course.includes(learn.item!)}<span class="muted">{t("Challenge")}</span>{/if}
       {#if learn.player && !follows}<button class="as-link" type="button" disabled={learn.starting} title={t("Continue with this cluster in the playground")} onclick={tryThings}>{t("Let me try things")}</button>{/if}
     </nav>
     {#if learn.isFromStranger}<p class="note origin">{t("This lesson comes from a link. Its sender wrote it, not raftplay.")}</p>{/if}

@@ -12,7 +12,7 @@
 
   const finished = $derived(new Set(learn.progress.finished));
   const started = $derived(finished.size > 0 || learn.progress.at !== null);
-  const next = $derived(learn.items.find((i) => i.name === learn.progress.at?.name && !finished.has(i.name)) ?? learn.nextUnfinished);
+  const next = $derived(learn.course.find((i) => i.name === learn.progress.at?.name && !finished.has(i.name)) ?? learn.nextUnfinished);
 
   let hasDraft = $state(false);
   $effect(() => {
@@ -42,7 +42,7 @@
 {#snippet lesson(item: CatalogItem)}
   <li>
     <button type="button" class={{ next: item === next }} onclick={() => open(item)}>
-      <span class="muted number">{numberOf(item)}</span>
+      <span class="muted number">{numberOf(item) || ""}</span>
       <span class="title">{item.title}</span>
       {#if finished.has(item.name)}<Check aria-label={t("Finished")} />{:else}<span class="muted">{learn.progress.seen.includes(item.name) ? t("seen, not solved") : item.note}</span>{/if}
     </button>

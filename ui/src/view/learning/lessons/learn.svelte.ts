@@ -1,6 +1,6 @@
 /** The lesson that is open, and the list of all lessons. */
 import { fromCore, t, tn } from "../../../i18n";
-import { lessonsFolder, numberedLessons, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../../lesson/catalog";
+import { isInCourse, lessonsFolder, numberedLessons, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../../lesson/catalog";
 import type { CheckedLesson } from "../../../lesson/checkLesson";
 import { answersAfterPress, hasSeveralRight, waitCommand, type Lesson, type Mistake } from "../../../lesson/lesson";
 import { LessonPlayer } from "../../../lesson/lessonPlayer";
@@ -151,18 +151,19 @@ class Learn {
   });
 
   readonly opening = $derived(this.name === firstMinute && this.origin === "course");
-  readonly numbered = $derived(this.catalog ? numberedLessons(this.catalog) : []);
-  readonly items = $derived([...this.numbered, ...(this.catalog?.challenges ?? [])]);
+  readonly items = $derived(this.catalog ? [...numberedLessons(this.catalog), ...this.catalog.challenges] : []);
+  readonly course = $derived(this.items.filter(isInCourse));
+  readonly numbered = $derived(this.course.filter((item) => !this.catalog!.challenges.includes(item)));
   readonly item = $derived(this.origin === "course" ? this.items.find((i) => i.name === this.name) : undefined);
   /** The chapter in which the reader has chosen a lesson. That of a teacher may have the course's lessons in another order. */
   chosenChapter = $state.raw<readonly CatalogItem[]>([]);
   readonly following = $derived.by(() => {
-    if (this.origin !== "course") return undefined;
+    if (this.origin !== "course" || (this.item && !isInCourse(this.item))) return undefined;
     const inChapter = this.chosenChapter.find((_, at) => this.chosenChapter[at - 1]?.name === this.name);
-    return inChapter ?? this.items[this.items.indexOf(this.item!) + 1];
+    return inChapter ?? this.course[this.course.indexOf(this.item!) + 1];
   });
   /** The first lesson that is not finished. */
-  readonly nextUnfinished = $derived(this.items.find((i) => !this.progress.finished.includes(i.name)));
+  readonly nextUnfinished = $derived(this.course.find((i) => !this.progress.finished.includes(i.name)));
 
   readonly #lesson = $derived(this.current?.player.lesson);
   /** The text of the open lesson. */
