@@ -75,7 +75,12 @@ func (j *stepJob) work(s *Session) (bool, error) {
 	if len(s.pending) == 0 {
 		due, ok := s.due()
 		if j.unit == sessionpb.StepUnit_STEP_UNIT_TIME && (!ok || due > j.deadline || j.hasItsSteps(s.world)) {
-			return true, s.world.AdvanceTo(j.deadline)
+			err := s.world.AdvanceTo(j.deadline)
+			// Time alone can end a watch, such as that for "no store leads for 5 s".
+			if s.isWatching() {
+				s.watches.advance(s.world.Now())
+			}
+			return true, err
 		}
 		if ok && due > j.deadline {
 			return true, errQuiet

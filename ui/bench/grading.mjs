@@ -4,7 +4,7 @@ import { button, openPage } from "./page.mjs";
 import { printRow } from "./table.mjs";
 
 /**
- * No two attempts are equal, so each has to be played. Before each solution comes an attempt that fails.
+ * No two attempts are equal, so each has to be played. Each student has solved two tasks, and has failed twice at the third.
  * @param {typeof import("../tools/testing/handIns")} fixtures
  * @param {number} count
  * @returns {Promise<Record<string, string>>} the files, as Moodle names them
@@ -12,7 +12,9 @@ import { printRow } from "./table.mjs";
 async function makeClass({ given, handInOf, solutions }, count) {
   const files = {};
   for (let at = 1; at <= count; at++) {
-    const scripts = solutions.map((solution) => [`${at} ms\nget city\n1 s`, `${at} ms\n${solution}`]);
+    const scripts = solutions.map((solution, task) =>
+      (at % 3 === task ? ["get city\n1 s", "crash S5\nget city\n6 s"] : [solution]).map((script) => `${at} ms\n${script}`),
+    );
     const answers = [["Three"], ["Followers"], [`They overlap in ${at} ways.`]];
     files[`Student ${at}_${at}_assignsubmission_file_/week 3.txt`] = await handInOf(given, { name: `Student ${at}`, answers, scripts });
   }
@@ -56,7 +58,7 @@ export async function measureGrading(browser, url) {
     return { seconds, longestMillis };
   };
   const [few, many] = [await grade(60), await grade(600)];
-  printRow("grading 60 hand-ins with three tasks, two attempts at each (s)", few.seconds.toFixed(1), "20", few.seconds < 20);
+  printRow("grading 60 hand-ins with three tasks (s)", few.seconds.toFixed(1), "20", few.seconds < 20);
   printRow("600 of them, as a multiple of that", (many.seconds / few.seconds).toFixed(1), "10", many.seconds <= 10 * few.seconds);
   printRow("the longest time without a response, with 60 (ms)", few.longestMillis.toFixed(0), "200", few.longestMillis <= 200);
   printRow("the same with 600 (ms)", many.longestMillis.toFixed(0), "200", many.longestMillis <= 200);

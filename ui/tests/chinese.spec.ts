@@ -109,7 +109,7 @@ test("two lessons are played to their end without an English sentence", async ({
   expect(met.tasks).toBe(2);
   await ui.click("All lessons");
   await languageMenu(page).selectOption("en");
-  await expect(page.getByRole("list", { name: "Lessons" }).getByLabel("Finished")).toHaveCount(2);
+  await expect(page.getByRole("list", { name: "Lessons" }).getByText("seen, not solved")).toHaveCount(2);
 });
 
 test("a Chinese and an English student choose the same letter, and their votes count together", async ({ device }) => {

@@ -69,7 +69,12 @@ test("a lesson is played with the mouse, and stays finished", { tag: "@main" }, 
   await page.getByRole("button", { name: "Learn", exact: true }).click();
   await page.getByRole("list", { name: "Lessons" }).getByRole("button", { name: /^2 When is a write really done/ }).click();
   await expect(card(page)).toContainText("Lesson 2 of 41");
-  await finish(page, (button) => button.click());
+  const solveTask = async (): Promise<void> => {
+    if (!(await card(page).getByRole("region", { name: "Task" }).isVisible())) return;
+    for (const name of ["partition S3 S4", "put a 1"]) await card(page).getByRole("button", { name, exact: true }).click();
+    await expect(card(page)).toContainText("Solved with 2 commands.");
+  };
+  await finish(page, (button) => button.click(), solveTask);
   await card(page).getByRole("button", { name: "All lessons" }).click();
   await page.reload();
   const item = page.getByRole("button", { name: /^2 When is a write really done/ });

@@ -4,7 +4,7 @@ import { ActionSchema, ConfigSchema, RunSchema, type Run } from "../pb/sessionpb
 import { base64url, fromBase64url } from "../source/runs/shareLink";
 import type { Lesson, Step } from "./lesson";
 
-/** To judge an attempt, its run is repeated once for each command. The tasks of the course need fewer than ten. */
+/** The tasks of the course need fewer than ten. */
 export const handInCommandsMax = 200;
 
 export type RunPosition = Pick<Run, "steps" | "nowMicros" | "actionsDone">;
@@ -64,7 +64,7 @@ function isInOrder(before: RunPosition, after: RunPosition): boolean {
 }
 
 /** The position just before an action of a run. */
-export function positionBefore({ actions }: Run, index: number): RunPosition {
+function positionBefore({ actions }: Run, index: number): RunPosition {
   return { steps: actions[index].afterStep, nowMicros: actions[index].atMicros, actionsDone: index };
 }
 

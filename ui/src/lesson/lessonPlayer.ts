@@ -264,22 +264,6 @@ export class LessonPlayer {
     this.#changed();
   }
 
-  /**
-   * Goes on with an earlier attempt at the step's task, which must have begun, and finds out again
-   * whether it is solved. Resolves with false if the attempt belongs to another run.
-   */
-  async resume(attempt: Attempt): Promise<boolean> {
-    const { task } = this.step;
-    const ofLesson = this.#ends[this.stepIndex];
-    if (!task || !ofLesson || !continuesLesson(ofLesson.run, attempt)) return false;
-    if (isSamePosition(ofLesson.run, attempt.run)) return true;
-    const turn = this.#begin(this.stepIndex);
-    await this.#resume(task, attempt, turn);
-    if (turn !== this.#turn) return false;
-    this.#changed();
-    return this.isResumed;
-  }
-
   /** Begins the task with an attempt that continues the lesson's run. If the core refuses that, the task begins afresh. */
   async #resume(task: Task, attempt: OwnAttempt, turn: number): Promise<void> {
     const ofLesson = this.#ends[this.stepIndex];

@@ -25,6 +25,15 @@ function countLessonsActions(stored: readonly Action[], ofLesson: Run, failedLin
   return count;
 }
 
+/** Lets time pass up to a position, unless the cluster is past that. Resolves with false if the core refuses. */
+export async function goTo(cluster: UnseenCluster, nowMicros: bigint, steps: bigint): Promise<boolean> {
+  if (nowMicros < cluster.state.status!.nowMicros) return true;
+  const stepped = await cluster.send({ case: "step", value: { unit: StepUnit.TIME, nowMicros, steps } });
+  const reached = cluster.state.status!;
+  // A violation can end a step early.
+  return stepped?.failure === "" && (reached.nowMicros >= nowMicros || goTo(cluster, nowMicros, steps));
+}
+
 /**
  * Gives the reader's actions, at their times, to the run with which the task begins today. If that
  * begins later than it did, the first of them wait for it. The core finds their messages. Resolves
@@ -48,12 +57,6 @@ export async function migrateAttempt(
   const reset = await cluster.send({ case: "reset", value: { run: ofLesson, restorePosition: true } });
   if (reset?.failure !== "") return null;
 
-  const goTo = async (nowMicros: bigint, steps: bigint): Promise<boolean> => {
-    if (nowMicros < cluster.state.status!.nowMicros) return true;
-    const stepped = await cluster.send({ case: "step", value: { unit: StepUnit.TIME, nowMicros, steps } });
-    // A violation can end a step early.
-    return stepped?.failure === "" && (cluster.state.status!.nowMicros >= nowMicros || goTo(nowMicros, steps));
-  };
   const exportRun = async (): Promise<Run | null> => {
     const exported = await cluster.send({ case: "exportRun", value: {} });
     return exported?.result.case === "run" ? exported.result.value : null;
@@ -61,7 +64,8 @@ export async function migrateAttempt(
   const migration = create(MigrationSchema, { fromRevision: run.config!.revision });
   const give = async (from: number, to: number, end: RunPosition): Promise<Run | null> => {
     for (const [at, saved] of done.slice(from, to).entries()) {
-      const reply = (await goTo(saved.atMicros, saved.afterStep)) && (await cluster.send({ case: "act", value: { action: saved } }));
+      const reply =
+        (await goTo(cluster, saved.atMicros, saved.afterStep)) && (await cluster.send({ case: "act", value: { action: saved } }));
       if (!reply) return null;
       const { failure } = reply;
       const message = saved.message || failure ? undefined : (await exportRun())?.actions.at(-1)?.message;
@@ -69,7 +73,7 @@ export async function migrateAttempt(
       const action = { ...saved, message: saved.message ?? message };
       migration.actions.push(create(MigratedActionSchema, { number: from + at + 1, action, failure }));
     }
-    return (await goTo(end.nowMicros, end.steps)) ? exportRun() : null;
+    return (await goTo(cluster, end.nowMicros, end.steps)) ? exportRun() : null;
   };
   const beforeTask = Math.max(first, start.actionsDone);
   const newStart = beforeTask > first ? await give(first, beforeTask, start) : ofLesson;

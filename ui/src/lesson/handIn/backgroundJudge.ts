@@ -1,19 +1,19 @@
 /** Judges an attempt on a simulation of its own, so that nothing on the page can disturb it. */
 import { t, WordedError } from "../../i18n";
-import { checkMillisMax, type UnseenCluster } from "../checkLesson";
+import { checkMillisMax } from "../checkLesson";
 import { withTimeLimit } from "../timeLimit";
 import { withUnseenSimulation } from "../unseenSimulation";
 import { judgeHandIn, type Judgement, type TaskWithAttempt } from "./judgeHandIn";
 
 /** Rejects if the simulation fails or takes too long, or if the signal comes first. */
 export function judgeInBackground(handIn: TaskWithAttempt, signal: AbortSignal): Promise<Judgement> {
-  return withUnseenSimulation((cluster) => judgeInTime(handIn, cluster, checkMillisMax, signal), signal);
+  return withUnseenSimulation((cluster) => inTime(judgeHandIn(handIn, cluster), checkMillisMax, signal), signal);
 }
 
 /** After a rejection, the simulation must end. */
-export function judgeInTime(handIn: TaskWithAttempt, cluster: UnseenCluster, millisMax: number, signal: AbortSignal): Promise<Judgement> {
+export function inTime(judging: Promise<Judgement>, millisMax: number, signal: AbortSignal): Promise<Judgement> {
   const judge = async (late: AbortSignal): Promise<Judgement> => {
-    const judgement = await Promise.race([judgeHandIn(handIn, cluster), giveUpAt(late)]);
+    const judgement = await Promise.race([judging, giveUpAt(late)]);
     // A simulation that has ended answers nothing, which looks like a run that cannot be played.
     signal.throwIfAborted();
     return judgement;

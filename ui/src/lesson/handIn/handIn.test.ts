@@ -304,8 +304,10 @@ test("while an earlier attempt comes back, a command is refused on the way to th
 test("a resumed attempt has its commands counted, and can still be solved or started again", async () => {
   const source = lessonWith("check S2 and S3 are down\nat most 2 commands");
   const attempt = await attemptWith("crash S2\n0.2 s", source);
-  const player = await begin(source, 1);
-  expect(await player.resume(attempt)).toBe(true);
+  const player = new LessonPlayer(parseLesson(source), cluster, () => {});
+  player.earlierAttempt = () => Promise.resolve(attempt);
+  cluster.onWatchMet = (met) => player.watchMet(met);
+  await player.start(1);
   expect(player).toMatchObject({ actions: 1, solved: false, isShown: false });
   const [action] = player.parse("crash S3").actions;
   await player.act(action, () => cluster.send({ case: "act", value: { action } }));

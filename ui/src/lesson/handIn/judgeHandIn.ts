@@ -6,19 +6,20 @@ import { printAction } from "../../model/command/printAction";
 import { needsMigration } from "../../model/runs/revision";
 import { joinSentences } from "../../model/words/format";
 import type { Action, Migration, Run } from "../../pb/sessionpb/v1/run_pb";
+import type { CommandInit } from "../../source/source";
 import {
   continuesLesson,
   handInCommandsMax,
   isSamePosition,
-  positionBefore,
   readersActions,
   stepsThatLeadTo,
   type Attempt,
+  type RunPosition,
 } from "../attempt";
 import type { UnseenCluster } from "../checkLesson";
-import type { Mistake, Step, Task } from "../lesson";
+import type { Failure, Lesson, Mistake, Step, Task } from "../lesson";
 import { LessonPlayer } from "../lessonPlayer";
-import { migrateAttempt } from "../migrateAttempt";
+import { goTo, migrateAttempt } from "../migrateAttempt";
 import { outcomeMicrosMax } from "../taskAttempt";
 import { taskRefusal } from "../taskRules";
 import type { HandIn } from "./handInLink";
@@ -56,25 +57,39 @@ const isOtherRun: Wording = () => t("The student’s run does not continue the o
 
 export type TaskWithAttempt = Pick<HandIn, "lesson" | "step" | "attempt">;
 
-export async function judgeHandIn({ lesson, step, attempt }: TaskWithAttempt, cluster: UnseenCluster): Promise<Judgement> {
+/** A lesson that has been played up to a task. ofLesson: the run with which that begins, unless the lesson fails before. */
+type PlayedLesson = Pick<LessonPlayer, "lesson" | "stepIndex" | "mistakes"> & { readonly ofLesson: Run | undefined };
+
+/** A grading judges hundreds of attempts at each task. */
+const playedLessons = new WeakMap<Step, PlayedLesson>();
+
+async function playUpTo(lesson: Lesson, stepIndex: number, cluster: UnseenCluster): Promise<PlayedLesson> {
+  const known = playedLessons.get(lesson.steps[stepIndex]);
+  if (known) return known;
   const player = new LessonPlayer(lesson, cluster, () => {}, { instantly: true });
   cluster.onWatchMet = (met) => player.watchMet(met);
-  await cluster.send({ case: "setWatches", value: {} });
-  await player.start(step);
-  const ofLesson = player.taskStart;
-  if (!ofLesson) return unplayable(isOtherRun);
+  await player.start(stepIndex);
+  const played = { lesson, stepIndex, mistakes: [...player.mistakes], ofLesson: player.taskStart };
   player.stop();
-  await cluster.send({ case: "setWatches", value: {} });
-  if (!needsMigration(attempt.run, cluster.state.hello)) return judgeAttempt(attempt, ofLesson, player, cluster);
-  const mistakes = [...player.mistakes];
-  const migrated = await migrateAttempt(attempt, ofLesson, player, cluster);
-  if (!migrated) return unplayable(isOtherRun);
-  return { ...(await judgeAttempt(migrated.attempt, ofLesson, player, cluster)), migrated: { ...migrated, mistakes } };
+  if (played.ofLesson) playedLessons.set(lesson.steps[stepIndex], played);
+  return played;
 }
 
-async function judgeAttempt(claimed: Attempt, ofLesson: Run, player: LessonPlayer, cluster: UnseenCluster): Promise<Judgement> {
+export async function judgeHandIn({ lesson, step, attempt }: TaskWithAttempt, cluster: UnseenCluster): Promise<Judgement> {
+  const played = await playUpTo(lesson, step, cluster);
+  const { ofLesson, mistakes } = played;
+  if (!ofLesson) return unplayable(isOtherRun);
+  if (!needsMigration(attempt.run, cluster.state.hello)) return judgeAttempt(attempt, ofLesson, played, cluster);
+  const migrated = await migrateAttempt(attempt, ofLesson, played, cluster);
+  if (!migrated) return unplayable(isOtherRun);
+  return { ...(await judgeAttempt(migrated.attempt, ofLesson, played, cluster)), migrated: { ...migrated, mistakes } };
+}
+
+/** Gives the student's actions to the lesson's own run, one after the other, while the task's conditions are watched. */
+async function judgeAttempt(claimed: Attempt, ofLesson: Run, played: PlayedLesson, cluster: UnseenCluster): Promise<Judgement> {
+  const task = played.lesson.steps[played.stepIndex].task!;
   // The lesson decides whether a task can begin anywhere else.
-  const earlier = stepsThatLeadTo(player.lesson, player.stepIndex);
+  const earlier = stepsThatLeadTo(played.lesson, played.stepIndex);
   const attempt = earlier.length > 0 ? claimed : { ...claimed, start: ofLesson };
   const { run, start } = attempt;
   if (!continuesLesson(ofLesson, attempt)) return unplayable(isOtherRun);
@@ -84,21 +99,34 @@ async function judgeAttempt(claimed: Attempt, ofLesson: Run, player: LessonPlaye
     return unplayable(() => t("The attempt has more than the limit of {count} commands.", { count: handInCommandsMax }));
   }
 
+  const succeeds = async (command: CommandInit): Promise<boolean> => (await cluster.send(command))?.failure === "";
   const given: Given[] = [];
-  for (const index of added) {
-    const limits = await limitsBefore(run, index, cluster);
-    if (!limits) return unplayable(isOtherRun);
-    given.push({ action: run.actions[index], limits, isBeforeTask: index < start.actionsDone });
-  }
-  if (!(await player.resume(attempt))) return unplayable(isOtherRun);
-  player.stop();
+  const give = async (isBeforeTask: boolean, end: RunPosition): Promise<boolean> => {
+    for (const action of added.filter((index) => index < start.actionsDone === isBeforeTask).map((index) => run.actions[index])) {
+      if (!(await goTo(cluster, action.atMicros, action.afterStep))) return false;
+      const { state } = cluster;
+      given.push({ action: { ...action, atMicros: state.status!.nowMicros }, limits: limitsOf(state.cluster, state.hello), isBeforeTask });
+      if (!(await succeeds({ case: "act", value: { action } }))) return false;
+    }
+    return goTo(cluster, end.nowMicros, end.steps);
+  };
+  const losses = task.failures.filter(({ isFinal }) => isFinal);
+  const watches = [task.check.text, ...losses.map(({ condition }) => condition)].map((condition, at) => ({ id: at + 1, condition }));
+  const met: number[] = [];
+  cluster.onWatchMet = ({ id }) => met.push(id);
+  const isPlayed =
+    (await succeeds({ case: "reset", value: { run: ofLesson, restorePosition: true } })) &&
+    (await give(true, start)) &&
+    (await succeeds({ case: "setWatches", value: { watches } })) &&
+    (await give(false, run));
+  if (!isPlayed) return unplayable(isOtherRun);
 
   const inTask = given.filter(({ isBeforeTask }) => !isBeforeTask);
   return {
     flaw:
-      brokenEarlierRule(earlier, given.slice(0, given.length - inTask.length), player) ??
-      brokenRule(player.step.task!, inTask, run) ??
-      whyUnsolved(player),
+      brokenEarlierRule(earlier, given.slice(0, given.length - inTask.length), played) ??
+      brokenRule(task, inTask, cluster.state.status!.nowMicros) ??
+      (met[0] === watches[0].id ? null : whyUnsolved(losses[met[0] - 2])),
     commands: given.map(({ action, limits, isBeforeTask }) => ({
       micros: Number(action.atMicros),
       text: printAction(action, limits),
@@ -109,15 +137,8 @@ async function judgeAttempt(claimed: Attempt, ofLesson: Run, player: LessonPlaye
   };
 }
 
-/** Resolves with null if the run never has that position. */
-async function limitsBefore(run: Run, index: number, cluster: UnseenCluster): Promise<CommandLimits | null> {
-  const before = { ...run, ...positionBefore(run, index) };
-  const reply = await cluster.send({ case: "reset", value: { run: before, restorePosition: true } });
-  return reply && !reply.failure ? limitsOf(cluster.state.cluster, cluster.state.hello) : null;
-}
-
 /** It is not known in which of the earlier tasks a command was given, so one of them has to allow it. */
-function brokenEarlierRule(earlier: readonly Step[], given: readonly Given[], { lesson, stepIndex }: LessonPlayer): Wording | null {
+function brokenEarlierRule(earlier: readonly Step[], given: readonly Given[], { lesson, stepIndex }: PlayedLesson): Wording | null {
   const scripts = lesson.steps.slice(lesson.steps.indexOf(earlier[0]) + 1, stepIndex + 1).flatMap(({ script }) => script);
   // Any command can be given in a step without a task, and the lesson's own would be among them.
   if (earlier.some(({ task }) => !task) || scripts.some(({ kind }) => kind === "command")) return null;
@@ -127,7 +148,7 @@ function brokenEarlierRule(earlier: readonly Step[], given: readonly Given[], { 
   return isFair ? null : () => t("The commands before this task break the rules of the earlier tasks.");
 }
 
-function brokenRule(task: Task, given: readonly Given[], run: Run): Wording | null {
+function brokenRule(task: Task, given: readonly Given[], endMicros: bigint): Wording | null {
   const { commandsMax } = task.rules;
   if (commandsMax > 0 && given.length > commandsMax) {
     return () => tn(commandsMax, "The task allows only one command.", "The task allows only {count} commands.");
@@ -140,13 +161,11 @@ function brokenRule(task: Task, given: readonly Given[], run: Run): Wording | nu
   const refusal = refusals.find((wording) => wording() !== "");
   if (refusal) return refusal;
   const isSpent = commandsMax > 0 && given.length === commandsMax;
-  const isLate = isSpent && run.nowMicros - given.at(-1)!.action.atMicros > outcomeMicrosMax(task);
+  const isLate = isSpent && endMicros - given.at(-1)!.action.atMicros > outcomeMicrosMax(task);
   return isLate ? () => t("After its last command, the attempt waits longer than the task allows.") : null;
 }
 
-function whyUnsolved({ solved, taskAttempt, step }: LessonPlayer): Wording | null {
-  if (solved) return null;
-  const failure = taskAttempt?.isLost ? step.task!.failures[taskAttempt.failure] : undefined;
+function whyUnsolved(failure: Failure | undefined): Wording {
   if (failure) return () => joinSentences([t("This attempt is lost."), failure.reason]);
   return () => t("The task’s condition does not become true in this run.");
 }

@@ -1,7 +1,7 @@
 /** Judges the attempts of many hand-ins on a few simulations, so that a slow one does not hold up the others. */
 import { checkMillisMax, type UnseenCluster } from "../checkLesson";
-import { judgeInTime } from "../handIn/backgroundJudge";
-import type { Judgement } from "../handIn/judgeHandIn";
+import { inTime } from "../handIn/backgroundJudge";
+import { judgeHandIn, type Judgement } from "../handIn/judgeHandIn";
 import { withUnseenSimulation } from "../unseenSimulation";
 import type { Cell, TaskAttempt } from "./gradebook";
 import { isSolution } from "./grades";
@@ -34,7 +34,7 @@ export async function judgeAll(cells: readonly Cell[], verdicts: Map<string, Jud
     let job = take();
     const judgeMany = async (cluster: UnseenCluster): Promise<void> => {
       for (; job; job = take()) {
-        const judgement = await judgeInTime(job.attempt, cluster, job.millisMax, signal);
+        const judgement = await inTime(judgeHandIn(job.attempt, cluster), job.millisMax, signal);
         verdicts.set(job.attempt.id, judgement);
       }
     };

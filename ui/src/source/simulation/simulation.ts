@@ -94,7 +94,7 @@ export class Simulation implements Source {
 
   readonly #isHurried: boolean;
 
-  /** isHurried: nothing shows it, so it waits neither for animation frames nor for a hidden tab. */
+  /** isHurried: nothing shows it, so it waits neither for animation frames nor for a hidden tab, and keeps no events. */
   constructor(viewer: Viewer, { isHurried = false } = {}) {
     this.#viewer = viewer;
     this.#isHurried = isHurried;
@@ -408,7 +408,7 @@ export class Simulation implements Source {
   }
 
   #keepFirstFrame(frame: Parameters<TimeTravel["record"]>): void {
-    if (this.#firstFrames.push(frame) > 1) return;
+    if (this.#isHurried || this.#firstFrames.push(frame) > 1) return;
     const frames = this.#firstFrames;
     this.#travelLoaded = import("./timeTravel").then(({ TimeTravel }) => {
       // Another run has begun after a failure.

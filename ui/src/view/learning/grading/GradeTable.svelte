@@ -3,7 +3,7 @@
   import { onMount } from "svelte";
   import { t, tn } from "../../../i18n";
   import { exerciseName, sumPoints } from "../../../lesson/homework/exercises";
-  import { gradesCsv } from "../../../lesson/homework/grades";
+  import { gradesCsv, type Grade } from "../../../lesson/homework/grades";
   import { contributions } from "../../session/contributions.svelte";
   import { router } from "../../session/navigation/router.svelte";
   import StorageNote from "../../session/shell/StorageNote.svelte";
@@ -14,16 +14,21 @@
   import "./grading.css";
 
   /** So many rows are added in each frame. */
-  const rowsAtOnce = 60;
+  const rowsAtOnce = 20;
 
   const grading = $derived(shownGrading.grading!);
   const { rows, key } = $derived(grading);
   const { exercises } = $derived(key);
 
-  /** Each row follows only its own verdicts. */
+  /** A row is drawn again only if its own grades have changed. */
   const states = $derived(
     rows.map((row) => {
-      const grades = $derived(grading.gradesOf(row));
+      let shown: readonly Grade[] = [];
+      const grades = $derived.by(() => {
+        const now = grading.gradesOf(row);
+        const isSame = now.every(({ state, points }, at) => state === shown[at]?.state && points === shown[at].points);
+        return (shown = isSame ? shown : now);
+      });
       return { row, grades: () => grades };
     }),
   );

@@ -10,12 +10,16 @@ import { listGradings, receivedIn, withReceived, type GradingItem } from "../../
 import { Item } from "../../../source/work/work";
 import { notices } from "../../session/notices.svelte";
 
+const copyVerdicts = (known: Findings["verdicts"] | [] = []): Map<string, Judgement | Error> => new Map(known);
+const updateMillis = 400;
+
 /** The latest one stays, so that its verdicts outlast a look at an attempt. */
 let latest: Grading | null = null;
 
 export class Grading implements Findings {
   readonly key: AnswerKey;
-  readonly verdicts = new SvelteMap<string, Judgement | Error>();
+  /** It is replaced a few times a second. To draw the table again for each verdict would take longer than to find it. */
+  verdicts = $state.raw<Findings["verdicts"]>(copyVerdicts());
   readonly marks: SvelteMap<string, number>;
   id = $state("");
   rows = $state.raw<readonly Row[]>([]);
@@ -30,6 +34,7 @@ export class Grading implements Findings {
   readonly #item: GradingItem;
   #decoded: readonly { readonly received: Received; readonly decoded: Decoded }[] = [];
   #changing: Promise<unknown> = Promise.resolve();
+  readonly #found = copyVerdicts();
   #judging = new AbortController();
 
   private constructor(item: GradingItem) {
@@ -103,11 +108,10 @@ export class Grading implements Findings {
     this.rows = rowsOf(this.key, decoded);
     this.#judging.abort();
     this.#judging = new AbortController();
-    void judgeAll(
-      this.rows.flatMap(({ cells }) => cells),
-      this.verdicts,
-      this.#judging.signal,
-    );
+    const update = (): void => void (this.#found.size > this.verdicts.size && (this.verdicts = copyVerdicts(this.#found)));
+    const timer = setInterval(update, updateMillis);
+    const cells = this.rows.flatMap((row) => row.cells);
+    void judgeAll(cells, this.#found, this.#judging.signal).then(() => (clearInterval(timer), update()));
   }
 }
 
