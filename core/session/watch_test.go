@@ -129,6 +129,19 @@ func TestTimeAloneEndsAWatchToTheMicrosecond(t *testing.T) {
 	}
 }
 
+func TestAStepToATimeEndsAWatchThatIsMetThen(t *testing.T) {
+	v := newViewer(t)
+	v.must(setWatches(&sessionpb.Watch{Id: 1, Condition: "123.457 ms pass"}))
+	start := v.status.GetNowMicros()
+	for i, micros := range []int64{123_456, 123_457} {
+		to := &sessionpb.Step{Unit: sessionpb.StepUnit_STEP_UNIT_TIME, NowMicros: start + micros}
+		v.must(&sessionpb.Command{Command: &sessionpb.Command_Step{Step: to}})
+		if len(v.met()) != i {
+			t.Fatalf("after %d µs, the step ends %v", micros, v.met())
+		}
+	}
+}
+
 func TestStepsReportWatchesAndEndWhereOnePauses(t *testing.T) {
 	v := newViewer(t)
 	v.must(setWatches(

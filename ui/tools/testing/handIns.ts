@@ -140,17 +140,26 @@ export interface Student {
   readonly extraSteps?: bigint;
 }
 
-export const cluster = await WasmCluster.start(new URL("../../build/", import.meta.url));
+const startCluster = (): Promise<WasmCluster> => WasmCluster.start(new URL("../../build/", import.meta.url));
+export const cluster = await startCluster();
+
+/** Each task keeps its player, so that a class of hundreds does not play the lesson again for each attempt. */
+const players = new Map<string, { readonly player: LessonPlayer; readonly core: WasmCluster }>();
+// One after the other, because a core announces itself in a global variable.
+const cores = [await startCluster(), await startCluster(), await startCluster()];
 
 export async function attemptAt(text: string, step: number, script: string): Promise<Attempt> {
-  const player = new LessonPlayer(parseLesson(text), cluster, () => {}, { instantly: true });
-  cluster.onWatchMet = (met) => player.watchMet(met);
-  await player.start(step);
+  const core = cores[step % cores.length];
+  let player = players.get(`${step} ${text}`)?.player;
+  if (!player) {
+    for (const [key, known] of players) if (known.core === core) players.delete(key);
+    const own = (player = new LessonPlayer(parseLesson(text), core, () => {}, { instantly: true }));
+    players.set(`${step} ${text}`, { player, core });
+    core.onWatchMet = (met) => own.watchMet(met);
+    await player.start(step);
+  }
   await player.attempt(script.split("\n").map((line) => parseScriptLine({ line: 1, text: line })));
-  const attempt = { run: await exportRun(cluster), start: player.taskStart! };
-  player.stop();
-  await cluster.send({ case: "setWatches", value: {} });
-  return attempt;
+  return { run: await exportRun(core), start: player.taskStart! };
 }
 
 /** Resolves with the hash of its address. text: the lesson as the student has it. */

@@ -89,15 +89,19 @@
 
 <style>
   tr {
+    display: grid;
+    grid-template-columns: var(--columns);
+    align-items: center;
+    content-visibility: auto;
+    contain-intrinsic-height: auto 3.3rem;
     border-bottom: 1px solid var(--line);
   }
 
   th,
   td {
-    padding: 0.2rem 0.5rem;
+    padding: 0.2rem;
+    border: 0;
     font: inherit;
-    text-align: left;
-    vertical-align: middle;
   }
 
   th {
@@ -106,7 +110,6 @@
 
   th bdi {
     display: block;
-    max-width: 16rem;
     overflow: hidden;
     text-overflow: ellipsis;
     white-space: nowrap;
@@ -151,8 +154,12 @@
     font-weight: 700;
   }
 
+  .notes.bad {
+    grid-column-start: 2;
+  }
+
   .notes {
-    min-width: 10rem;
+    grid-column-end: -2;
     overflow-wrap: anywhere;
   }
 

@@ -122,7 +122,7 @@
   </div>
 
   {#if rows.length > 0}
-    <table aria-label={t("Points")}>
+    <table aria-label={t("Points")} style:--exercises={exercises.length}>
       <thead>
         <tr>
           <th scope="col">{t("Name")}</th>
@@ -130,7 +130,7 @@
             <th scope="col" class="points" title={exercise.words}>{exerciseName(exercise)}<small>{exercise.points}</small></th>
           {/each}
           <th scope="col" class="points">{t("Total")}<small>{sumPoints(exercises.map(({ points }) => points))}</small></th>
-          <th scope="col" colspan="2">{t("Notes")}</th>
+          <th scope="col" class="notes" colspan="2">{t("Notes")}</th>
         </tr>
       </thead>
       <tbody>
@@ -171,22 +171,40 @@
     margin-right: -0.5rem;
   }
 
+  /* Each row is a grid of its own, so that the browser lays out only those in view. */
   table {
-    width: 100%;
-    border-collapse: collapse;
+    --columns: minmax(9rem, 14rem) repeat(calc(var(--exercises) + 1), 6rem) minmax(11rem, 1fr) 5rem;
+    display: block;
+    flex: none;
+    min-width: calc(25rem + 6rem * (var(--exercises) + 1));
+    font: inherit;
     font-size: 1rem;
   }
 
-  thead th {
+  thead,
+  tbody {
+    display: block;
+  }
+
+  thead {
     position: sticky;
     top: -1.6rem;
     z-index: 1;
-    padding: 0.4rem 0.5rem;
     background: var(--panel);
-    box-shadow: 0 1px var(--line-strong);
-    text-align: left;
-    vertical-align: top;
-    white-space: nowrap;
+  }
+
+  thead tr {
+    display: grid;
+    grid-template-columns: var(--columns);
+  }
+
+  th {
+    padding: 0.4rem 0.2rem;
+    border-color: var(--line-strong);
+  }
+
+  .notes {
+    grid-column: span 2;
   }
 
   thead .points {
