@@ -7,18 +7,12 @@ import { judgeHandIn, type Judgement, type TaskWithAttempt } from "./judgeHandIn
 
 /** Rejects if the simulation fails or takes too long, or if the signal comes first. */
 export function judgeInBackground(handIn: TaskWithAttempt, signal: AbortSignal): Promise<Judgement> {
-  return withUnseenSimulation((cluster) => inTime(judgeHandIn(handIn, cluster), checkMillisMax, signal), signal);
+  return withUnseenSimulation((cluster) => inTime(judgeHandIn(handIn, cluster), checkMillisMax), signal);
 }
 
 /** After a rejection, the simulation must end. */
-export function inTime(judging: Promise<Judgement>, millisMax: number, signal: AbortSignal): Promise<Judgement> {
-  const judge = async (late: AbortSignal): Promise<Judgement> => {
-    const judgement = await Promise.race([judging, giveUpAt(late)]);
-    // A simulation that has ended answers nothing, which looks like a run that cannot be played.
-    signal.throwIfAborted();
-    return judgement;
-  };
-  return withTimeLimit(judge, millisMax);
+export function inTime(judging: Promise<Judgement>, millisMax: number): Promise<Judgement> {
+  return withTimeLimit((late) => Promise.race([judging, giveUpAt(late)]), millisMax);
 }
 
 function giveUpAt(late: AbortSignal): Promise<never> {

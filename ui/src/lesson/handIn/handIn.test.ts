@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { clone } from "@bufbuild/protobuf";
-import { beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test, vi } from "vitest";
 import { WasmCluster } from "../../../tools/lessons/wasmCluster";
 import { RunSchema } from "../../pb/sessionpb/v1/run_pb";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
@@ -299,6 +299,16 @@ test("while an earlier attempt comes back, a command is refused on the way to th
   expect(player.admit(s3.action)?.()).toContain("on its way to this step");
   await acted;
   expect(player).toMatchObject({ solved: true, actions: 2, actionsToSolve: 2 });
+});
+
+test("a simulation that loses a command gives no verdict, and does not spoil the next one", async () => {
+  const source = lessonWith("check S2 is down", "seed 68\nuntil S1 leads\nput a 1");
+  const handIn = { lesson: parseLesson(source), step: 1, attempt: await attemptWith("crash S2", source) };
+  const send = vi.spyOn(cluster, "send");
+  send.mockImplementation((command) => (command.case === "act" ? Promise.resolve(null) : WasmCluster.prototype.send.call(cluster, command)));
+  await expect(judgeHandIn(handIn, cluster)).rejects.toThrow("not running");
+  send.mockRestore();
+  expect((await judgeHandIn(handIn, cluster)).flaw).toBeNull();
 });
 
 test("a resumed attempt has its commands counted, and can still be solved or started again", async () => {

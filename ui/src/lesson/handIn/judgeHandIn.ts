@@ -1,5 +1,5 @@
 /** Plays a lesson up to a task, and then a student's actions under the task's rules. */
-import { t, tn, type Wording } from "../../i18n";
+import { t, tn, WordedError, type Wording } from "../../i18n";
 import type { CommandLimits } from "../../model/command/limits";
 import { limitsOf } from "../../model/command/limitsOf";
 import { printAction } from "../../model/command/printAction";
@@ -64,19 +64,34 @@ type PlayedLesson = Pick<LessonPlayer, "lesson" | "stepIndex" | "mistakes"> & { 
 const playedLessons = new WeakMap<Step, PlayedLesson>();
 
 async function playUpTo(lesson: Lesson, stepIndex: number, cluster: UnseenCluster): Promise<PlayedLesson> {
-  const known = playedLessons.get(lesson.steps[stepIndex]);
-  if (known) return known;
   const player = new LessonPlayer(lesson, cluster, () => {}, { instantly: true });
   cluster.onWatchMet = (met) => player.watchMet(met);
   await player.start(stepIndex);
   const played = { lesson, stepIndex, mistakes: [...player.mistakes], ofLesson: player.taskStart };
   player.stop();
-  if (played.ofLesson) playedLessons.set(lesson.steps[stepIndex], played);
   return played;
 }
 
+/** Rejects if the simulation has failed to answer a command, which must not look like a flaw of the attempt. */
 export async function judgeHandIn({ lesson, step, attempt }: TaskWithAttempt, cluster: UnseenCluster): Promise<Judgement> {
-  const played = await playUpTo(lesson, step, cluster);
+  let hasFailed = false;
+  const observed: UnseenCluster = {
+    get state() {
+      return cluster.state;
+    },
+    send: (command) => cluster.send(command).then((reply) => ((hasFailed ||= !reply), reply)),
+    play: () => cluster.play(),
+    onWatchMet: () => {},
+  };
+  cluster.onWatchMet = (met) => observed.onWatchMet(met);
+  const played = playedLessons.get(lesson.steps[step]) ?? (await playUpTo(lesson, step, observed));
+  const judgement = await judgeInRevision(attempt, played, observed);
+  if (hasFailed) throw new WordedError(() => t("The simulation is not running."));
+  playedLessons.set(lesson.steps[step], played);
+  return judgement;
+}
+
+async function judgeInRevision(attempt: Attempt, played: PlayedLesson, cluster: UnseenCluster): Promise<Judgement> {
   const { ofLesson, mistakes } = played;
   if (!ofLesson) return unplayable(isOtherRun);
   if (!needsMigration(attempt.run, cluster.state.hello)) return judgeAttempt(attempt, ofLesson, played, cluster);

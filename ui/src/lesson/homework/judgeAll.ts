@@ -34,7 +34,7 @@ export async function judgeAll(cells: readonly Cell[], verdicts: Map<string, Jud
     let job = take();
     const judgeMany = async (cluster: UnseenCluster): Promise<void> => {
       for (; job; job = take()) {
-        const judgement = await inTime(judgeHandIn(job.attempt, cluster), job.millisMax, signal);
+        const judgement = await inTime(judgeHandIn(job.attempt, cluster), job.millisMax);
         verdicts.set(job.attempt.id, judgement);
       }
     };
