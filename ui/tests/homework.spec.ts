@@ -87,7 +87,7 @@ test("a student does the homework on two days, and the teacher grades the file",
   await playground.button("Give points to one answer").click();
   await expect(page.getByText("Any two overlap.")).toBeVisible();
   await page.keyboard.type("25");
-  await expect(page.getByRole("alert").filter({ hasText: "Not saved." })).toBeVisible();
+  await expect(page.getByRole("alert").filter({ hasText: "This does not count." })).toBeVisible();
   await page.getByLabel("Points for Zoë").fill("2,5");
   await page.reload();
   await expect(page.getByLabel("Points for Zoë")).toHaveValue("2.5");

@@ -36,10 +36,6 @@ const account = /(?:^|\/)([^/]+?)_(?:LATE_)?(\d+)_(?:assignsubmission|\d+_|(?:te
 const isTable = (path: string): boolean => /\.(csv|tsv|xlsx|ods)$/i.test(path);
 const folderOf = (path: string): string => path.slice(0, Math.max(0, path.lastIndexOf("/")));
 
-/** Undoes the line wrapping of a mail that was saved with its headers. */
-const withoutQuotedPrintable = (text: string): string =>
-  /^Content-Transfer-Encoding: quoted-printable/im.test(text) ? text.replace(/=\r?\n/g, "").replaceAll("=3D", "=") : text;
-
 function restOfLine(text: string, at: number): string {
   const from = text.lastIndexOf("\n", at) + 1;
   const end = text.indexOf("\n", at);
@@ -56,7 +52,7 @@ function restOfLine(text: string, at: number): string {
 /** owner: whose folder or file it is. */
 async function findInText(found: FoundText, owner: Pick<Received, "sender" | "senderId"> | null): Promise<Received[]> {
   const { path } = found;
-  const text = "text" in found ? withoutQuotedPrintable(found.text) : "";
+  const text = "text" in found ? found.text : "";
   const links: (Received & { readonly content: string; readonly start: string; readonly isWhole: boolean })[] = [];
   const limit = owner ? ownLinksMax : linksMax;
   if (text.split(linkStart, limit + 2).length > limit + 1) {
@@ -97,7 +93,7 @@ export async function findHandIns(files: readonly File[], onFile: () => void = (
   for (const file of files.filter(({ name }) => !isClutter.test(name))) {
     for await (const found of readTexts(file.name, file)) {
       // Whatever else was dropped may be large.
-      texts.push("text" in found && !linkStart.test(withoutQuotedPrintable(found.text)) ? { ...found, text: "" } : found);
+      texts.push("text" in found && !linkStart.test(found.text) ? { ...found, text: "" } : found);
       onFile();
     }
   }

@@ -72,6 +72,16 @@ test("the teacher can correct the lesson after it was given out", async () => {
   expect((await grade({ "ada.txt": link }, corrected)).table[0].points).toEqual([null, 2, null, 5, 1, 0.5]);
 });
 
+test("answers wait for the teacher if their question cannot be found, or is now worth less than their points", async () => {
+  const added = homework.replace("Why is a majority enough?", "Why does a majority do?") + "\n---\n\n## New?\n\n- [x] They overlap.\n";
+  const { rows, table } = await grade({ "ada.txt": link }, added);
+  expect(table[0].points).toEqual([1, 2, null, 4, 1, 0.5, null]);
+  expect(rows[0].cells[2].texts).toEqual(["Why is a majority enough? → They overlap."]);
+  const { key, rows: same, findings } = await grade({ "ada.txt": link });
+  findings.marks.set(same[0].cells[2].id, 3.5);
+  expect(gradesOf(key, same[0], findings)[2]).toMatchObject({ state: "open", points: null });
+});
+
 test("each damaged, foreign and second hand-in in Moodle's zip file has a row", async () => {
   const folder = (name: string): string => `${name}_${name.length}_assignsubmission_file_`;
   const zip = await zipOf({
@@ -106,12 +116,25 @@ const utf16 = (text: string): Uint8Array<ArrayBuffer> => new Uint8Array(Buffer.f
 test.each<[string, (link: string) => string | Uint8Array<ArrayBuffer>]>([
   ["a sentence", (link) => `Here it is (${link}). Thanks`],
   ["a wrapped reply", (link) => `${link.replace(/.{1,70}/g, "> $&\r\n")}\r\nThanks\r\n`],
-  ["a saved mail", (link) => `Content-Transfer-Encoding: quoted-printable\n\n${link.replace("=", "=3D").replace(/.{75}/g, "$&=\n")}`],
   ["a mail filter's address", (link) => `https://filter.example/?url=${encodeURIComponent(link)}&data=1`],
   ["UTF-16", (link) => utf16(`Name\tLink\r\nAda\t${link}\r\nBo\t\r\n`)],
   ["a text that has it twice", (link) => `${link}\n\n${link}\n`],
 ])("a link in %s is found once", async (_, save) => {
   expect((await grade({ "saved.txt": save(link) })).table).toEqual([full]);
+});
+
+const base64 = (text: string): string => Buffer.from(text).toString("base64").replace(/.{76}/g, "$&\r\n");
+
+test.each<[string, (link: string) => string]>([
+  ["quoted-printable", (link) => `Content-Transfer-Encoding: quoted-printable\n\n${link.replace("=", "=3D").replace(/.{75}/g, "$&=\n")}`],
+  ["base64", (link) => `Content-Transfer-Encoding: base64\n\n${base64(link)}`],
+  [
+    "an attachment",
+    (link) =>
+      `Content-Type: multipart/mixed; boundary=b\n\n--b\n\nHello\n--b\nContent-Disposition: attachment; filename=a.txt\nContent-Transfer-Encoding: base64\n\n${base64(link)}\n--b--\n`,
+  ],
+])("a link in a saved mail is found in %s", async (_, save) => {
+  expect((await grade({ "saved.eml": `From: ada@uni.example\n${save(link)}` })).table).toEqual([full]);
 });
 
 test("the links of single solutions share the row of their sender, and only the teacher's tasks judge them", async () => {

@@ -48,6 +48,8 @@ export interface Cell {
   readonly id: string;
   readonly texts: readonly string[];
   readonly attempts: readonly TaskAttempt[];
+  /** It has all answers that fit no question of the lesson, each after the question that the student had. */
+  readonly isGuessed?: boolean;
 }
 
 export interface Row {
@@ -97,10 +99,15 @@ function homeworkRow(key: AnswerKey, received: Received, { title, name, madeMill
 
   const [ownQuestions, ownTasks] = [exercises.filter(({ kind }) => kind !== "task"), exercises.filter(({ kind }) => kind === "task")];
   const [answers, attempts] = [match(ownQuestions, questions), match(ownTasks, tasks)];
-  const cells = exercises.map(({ kind, number, step }): Cell => {
-    const given: Partial<GivenAnswer & GivenTask> = (kind === "task" ? attempts : answers)[number - 1] ?? {};
+  // What fits no exercise may belong to any that has got nothing.
+  const strayTexts = questions.flatMap((given) => (answers.includes(given) ? [] : given.texts.map((text) => `${given.key} → ${text}`)));
+  const strayAttempts = tasks.flatMap((given) => (attempts.includes(given) ? [] : given.attempts));
+  const cells = exercises.map(({ kind, number, step, key: ownKey }): Cell => {
+    const found = (kind === "task" ? attempts : answers)[number - 1];
+    const given: Partial<GivenAnswer & GivenTask> = found ?? { key: ownKey, ...(kind === "task" ? { attempts: strayAttempts } : { texts: strayTexts }) };
     return {
       id: `${received.id} ${given.key}`,
+      isGuessed: !found,
       texts: given.texts?.filter((text) => text.trim()) ?? [],
       attempts: given.attempts?.map((attempt) => taskAttempt(key.homework, step, attempt)) ?? [],
     };

@@ -49,9 +49,11 @@ export function gradeOf(key: AnswerKey, exercise: Exercise, cell: Cell, findings
   const verdict = solution && findings.verdicts.get(solution.id);
   const shown = { attempt: solution ?? cell.attempts.at(0), hasOwnStart: isSolution(verdict) && verdict.hasOwnStart };
   const mark = findings.marks.get(cell.id);
+  // The teacher has made the exercise worth less since.
+  if (mark !== undefined && mark > exercise.points) return { state: "open", points: null, ...shown };
   if (mark !== undefined) return { state: "marked", points: mark, ...shown };
   const { kind } = exercise;
-  const state = kind === "task" ? stateOfTask(cell, findings) : kind === "choice" ? stateOfChoice(key, exercise, cell) : "open";
+  const state = kind === "task" ? stateOfTask(cell, findings) : kind === "choice" && !cell.isGuessed ? stateOfChoice(key, exercise, cell) : "open";
   return { state, points: state === "right" ? exercise.points : state === "wrong" ? 0 : null, ...shown };
 }
 

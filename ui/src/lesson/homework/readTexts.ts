@@ -1,5 +1,6 @@
-/** Gets the text out of what a teacher has collected: plain files, web pages, documents, spreadsheets, and zip files of them. */
+/** Gets the text out of what a teacher has collected: plain files, web pages, mails, documents, spreadsheets, and zip files of them. */
 import { BlobReader, configure, Uint8ArrayWriter, ZipReader, type FileEntry } from "@zip.js/zip.js/lib/zip-core-custom.js";
+import PostalMime from "postal-mime";
 import { msg, type Message } from "../../i18n";
 import { isClutter, packingOf } from "../../source/files/archiveEntries";
 import { damaged, headBytes, tooLarge } from "../../source/files/fileProblem";
@@ -18,9 +19,10 @@ configure({ useWebWorkers: false });
 const bytesOf = async (file: Blob): Promise<Uint8Array> => new Uint8Array(await file.arrayBuffer());
 const textOf = (bytes: Uint8Array): string => decode(bytes, encodingOf(bytes.subarray(0, headBytes)), false);
 
-/** The elements of HTML, Office Open XML and OpenDocument that end a cell, and those that end a line. */
+/** The elements of HTML, Office Open XML and OpenDocument that end a cell, a row, and a line. */
 const cells = ["td", "th", "c", "tc", "table-cell"];
-const lines = ["tr", "row", "table-row", "p", "div", "br", "li", "Relationship"];
+const rows = ["tr", "row", "table-row"];
+const lines = ["p", "div", "br", "li", "Relationship"];
 
 /** The text of markup, with the targets of its links. shared: the strings that the cells of an Excel sheet refer to by number. */
 function markupText(node: Node, shared: readonly string[]): string {
@@ -33,6 +35,7 @@ function markupText(node: Node, shared: readonly string[]): string {
   const target = ["href", "xlink:href", "Target", "location", "w:anchor"].map((attribute) => node.getAttribute(attribute)).find(Boolean);
   // Office stores what follows the # of an address apart from it.
   const text = target ? `${inner} ${target.includes("#") ? "" : "#"}${target} ` : inner;
+  if (rows.includes(name)) return `${text.replaceAll("\n", "")}\n`;
   return cells.includes(name) ? `${text.replace(/\s+/g, " ")}\t` : lines.includes(name) ? `${text}\n` : text;
 }
 
@@ -69,7 +72,19 @@ async function* readZip(path: string, zip: Blob, depth: number): AsyncGenerator<
   }
 }
 
-/** Yields something for each file, and never rejects. depth: how many zip files it is in. */
+/** The text of a mail and of its attachments. A signature's logo gets no row of its own. */
+async function mailText(path: string, file: Blob, depth: number): Promise<string> {
+  const { text, html, attachments } = await PostalMime.parse(await file.arrayBuffer());
+  const texts = [text ?? "", html ? markupText(parse(html, "text/html"), []) : ""];
+  for (const { filename, content } of attachments) {
+    for await (const found of readTexts(`${path}/${filename}`, new Blob([content as BlobPart]), depth + 1)) {
+      if ("text" in found) texts.push(found.text);
+    }
+  }
+  return texts.join("\n\n");
+}
+
+/** Yields something for each file, and never rejects. depth: how many zip files and mails it is in. */
 export async function* readTexts(path: string, file: Blob, depth = 0): AsyncGenerator<FoundText> {
   let isZip = false;
   try {
@@ -80,6 +95,7 @@ export async function* readTexts(path: string, file: Blob, depth = 0): AsyncGene
     const problem =
       unreadableProblem(head) ?? (isUnknown ? msg("{file} is no text, zip file, or document such as .xlsx, .ods or .docx.") : null);
     if (problem || file.size > bytesMax) return yield { path, problem: problem ?? tooLarge(bytesMax).problem };
+    if (/\.eml$/i.test(path) && depth < depthMax) return yield { path, text: await mailText(path, file, depth) };
     const text = textOf(await bytesOf(file));
     yield { path, text: /\.html?$/i.test(path) ? markupText(parse(text, "text/html"), []) : text };
   } catch {

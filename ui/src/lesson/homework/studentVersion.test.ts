@@ -47,6 +47,19 @@ test("a step that is only a solution stays without it, and an instruction with a
   ).toEqual(["Your teacher has left this step out.", "**Answer briefly:** Think first."]);
 });
 
+
+test.each([
+  "**For teachers:** They overlap:\n\n- SECRET\n\nSECRET\n\n| a |\n|---|\n| SECRET |",
+  "**Answer:**\n\nSECRET",
+  "**Rubric:** SECRET",
+  "### Model answer\n\nSECRET",
+  "<details><summary>Solution</summary>\n\nSECRET\n\n</details>",
+])("all of the model answer %j is left out", (answer) => {
+  const { text } = studentVersion(`${homework}\n---\n\nThink.\n\n## Why?\n\n~~~\nfree text\n~~~\n\n${answer}\n`);
+  expect(text).not.toContain("SECRET");
+  expect(parseLesson(text).steps[6]).toMatchObject({ text: "Think.", prompt: { text: "Why?" } });
+});
+
 const lastSolution = "crash S1\nuntil another store leads\nput city Oslo\nuntil city = Oslo";
 
 test("a step that only repeats a solution continues from the student's own", () => {

@@ -23,7 +23,25 @@ export interface StudentVersion {
 }
 
 const minuteMicros = 60_000_000;
-const solutionLabel = /^((model|sample|right|correct) )?(solution|answer)s?( \d+)?$|^(参考)?(答案|解答)$/i;
+const solutionLabel =
+  /^((model|sample|right|correct|expected) )?(solution|answer|answer key|explanation|rubric|grading|marking)s?( \d+)?[:：]?$|^(参考|标准)?(答案|解答|解析|评分标准)[:：]?$/i;
+
+/** Reports whether a block begins something that is only for the teacher: a note, a heading such as "Solution", or folded HTML. */
+function beginsPrivatePart({ kind, text }: MarkdownBlock): boolean {
+  if (kind !== "text" && kind !== "heading") return false;
+  const note = parseNote(text);
+  const label = note?.label ?? text.split("\n")[0].replace(/^[#*_\s]+|[*_\s]+$/g, "");
+  return (note !== null && isForTeachers(note)) || solutionLabel.test(label) || /^<details/i.test(text);
+}
+
+/** A private part goes on to the step's next heading, because a model answer can have several paragraphs, a list or a table. */
+function withoutPrivateParts(blocks: StepBlocks): MarkdownBlock[] {
+  let isPrivate = false;
+  return blocks.filter((block) => {
+    isPrivate = beginsPrivatePart(block) || (isPrivate && block.kind !== "heading");
+    return !isPrivate || (block.kind !== "text" && block.kind !== "heading");
+  });
+}
 
 /** The lesson in the page's language, with the steps that it includes. */
 function wholeLesson(text: string): LessonBlocks {
@@ -90,12 +108,11 @@ function studentStep(blocks: StepBlocks, step: Step, keepsScript: boolean, isFir
   ];
   // Authors tend to list the right answer first.
   const answers = blocks.filter((block) => block.kind === "answer").sort((a, b) => hashText(a.text).localeCompare(hashText(b.text)));
-  const kept = blocks.flatMap((block): MarkdownBlock[] => {
+  const kept = withoutPrivateParts(blocks).flatMap((block): MarkdownBlock[] => {
     if (block.kind === "answer") return [{ ...answers.shift()!, right: false, feedback: "" }];
     if (block.kind === "code") return block.info === "scene" || block.info === "logs" ? [block] : [];
     if (block.kind === "quote") return task && !tellsSolution(block.text, task) ? [block] : [];
-    const note = block.kind === "text" ? parseNote(block.text) : null;
-    return note && (isForTeachers(note) || solutionLabel.test(note.label)) ? [] : [block];
+    return [block];
   });
   // Every step stays, so that it has the same number for the teacher.
   const hasWords = kept.some(({ kind }) => kind === "text" || kind === "heading");

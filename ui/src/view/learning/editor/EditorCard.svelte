@@ -91,6 +91,8 @@
     <LessonCheck check={check.shown} quiet={!check.isWhole} online={showMistake} />
     {#if learn.step?.task && !learn.player?.mistake}
       <SolutionRecorder task={learn.step.task} />
+    {:else if isFixed && total > 0}
+      <p class="muted">{t("This is one of several included steps. To change it, include it in a step of its own.")}</p>
     {:else if learn.step?.question}
       <p class="muted">
         {t("Mark each right answer with [x]. The indented line below an answer is shown to those who choose it. Answers are shuffled.")}

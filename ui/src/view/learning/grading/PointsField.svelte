@@ -1,5 +1,6 @@
 <!-- The teacher's own points for a cell. They replace those that the lesson gives. -->
 <script lang="ts">
+  import { untrack } from "svelte";
   import { t } from "../../../i18n";
   import type { Exercise } from "../../../lesson/homework/exercises";
   import type { Cell } from "../../../lesson/homework/gradebook";
@@ -16,7 +17,8 @@
 
   /** What the cell is worth without the teacher's points. */
   const usual = $derived(gradeOf(grading.key, exercise, cell, { verdicts: grading.verdicts, marks: new Map() }).points);
-  let isWrong = $state(false);
+  // The exercise may be worth less than it was.
+  let isWrong = $state(untrack(() => (grading.marks.get(cell.id) ?? 0) > exercise.points));
 
   function change({ currentTarget: { value } }: { currentTarget: HTMLInputElement }): void {
     const text = value.normalize("NFKC").trim().replace(",", ".");
@@ -37,7 +39,7 @@
     oninput={change}
   />
   <span class="muted nowrap">/ {exercise.points}</span>
-  {#if isWrong}<p class="bad" role="alert">{t("Not saved. Type a number from 0 to {points}.", { points: exercise.points })}</p>{/if}
+  {#if isWrong}<p class="bad" role="alert">{t("This does not count. Type a number from 0 to {points}, with at most two decimals.", { points: exercise.points })}</p>{/if}
 </div>
 
 <style>

@@ -40,6 +40,7 @@
   {#each step.question?.answers.filter(({ right }) => right) ?? [] as answer (answer)}
     <p><b>{t("Right:")}</b> {asText(answer.text)}</p>
   {/each}
+  {#if step.text}<p class="muted">{asText(step.text)}</p>{/if}
   {#each step.notes as note (note)}<p class="muted"><b>{note.label}</b> {asText(note.text)}</p>{/each}
   <!-- svelte-ignore a11y_no_noninteractive_element_interactions (the keys are those of its fields) -->
   <ul bind:this={list} aria-label={t("Answers")} {onkeydown}>
@@ -51,6 +52,7 @@
         <li data-cell={1 + at * exercises.length + column}>
           <div>
             <bdi><b>{name}</b></bdi>
+            {#each row.notes as note, number (number)}<bdi class="wait">{printable(note())}</bdi>{/each}
             {#if identical > 0}
               <span class="muted">{tn(identical, "identical in one other hand-in", "identical in {count} other hand-ins")}</span>
             {/if}
@@ -77,6 +79,10 @@
     padding-block: 0.7rem;
     border-top: 1px solid var(--line);
     overflow-wrap: anywhere;
+  }
+
+  bdi {
+    margin-right: 0.4rem;
   }
 
   li p {

@@ -2,6 +2,7 @@
 <script lang="ts">
   import { onDestroy } from "svelte";
   import { sayError, t, tn } from "../../../i18n";
+  import { stepsThatLeadTo } from "../../../lesson/attempt";
   import { checkInBackground } from "../../../lesson/backgroundCheck";
   import { isBuiltIn } from "../../../lesson/builtIn";
   import type { CheckedLesson } from "../../../lesson/checkLesson";
@@ -35,6 +36,12 @@
     // From now on, the teacher finds this version under Learn, even if the lesson's file or draft changes.
     await keepGrading(source);
     return { ...version, link: await offeredLink(encodeLessonLink(version.text), address.with) };
+  }
+
+  function chainedTasks(text: string): string {
+    const given = parseLesson(text);
+    const chained = exercisesOf(given).filter(({ kind, step }) => kind === "task" && stepsThatLeadTo(given, step).length > 0);
+    return chained.length > 0 ? formatSeries(chained.map(exerciseName)) : "";
   }
 
   function save(text: string): void {
@@ -72,6 +79,12 @@
         {/if}
         {t("Students see all steps, so open the link once and check that none of them tells an answer.")}
       </p>
+      {const chained = $derived(chainedTasks(made.text))}
+      {#if chained}
+        <p class="wait">
+          {t("These begin wherever a student has left the task before, even unsolved: {tasks}. For the same start, begin their block with a scene or with “back to step”.", { tasks: chained })}
+        </p>
+      {/if}
       {#if hasImageFiles}<p class="muted">{t("It does not contain image files. Readers see an image’s description instead.")}</p>{/if}
       {#if isPublic}<p class="wait">
           {t("Students can read the lessons under Learn with their solutions, including those that you have used here.")}

@@ -170,7 +170,8 @@ class Learn {
   source = $state("");
   /** The lesson comes from a link, and is none of this browser's drafts. */
   isFromStranger = $state(false);
-  readonly #translated = $derived(parseTranslatedLesson(this.source));
+  /** The same text has other steps once a lesson that it includes has loaded. */
+  readonly #translated = $derived((this.#lesson, parseTranslatedLesson(this.source)));
   /** The open lesson and its step in the page's language. The player has the original, which decides everything but the words. */
   readonly lesson = $derived(this.current ? this.#translated : undefined);
   readonly step = $derived(this.current ? this.#translated.steps[this.current.player.stepIndex] : undefined);

@@ -18,7 +18,10 @@ export function openFiles(files: readonly File[], quiet = false): Promise<string
 /** Opens pasted text, or dropped files and folders. signal: the user has moved on. */
 export async function openGiven(given: string | readonly Dropped[], signal: AbortSignal): Promise<void> {
   const files = typeof given === "string" ? [pastedFile(given)] : await droppedFiles(given);
-  if (signal.aborted) return;
+  const { target } = router;
+  // They are meant for the grading that is still loading.
+  if (target !== router.route && target.kind === "learn" && target.tool === "grade") await router.settled;
+  else if (signal.aborted) return;
   if (files.length === 0) return void notices.error(() => t("That folder has no files."));
   const isTaken = await contributions.activity.receive?.(files).catch(() => false);
   if (!isTaken && !signal.aborted) await openFiles(files);

@@ -56,6 +56,8 @@ class Router {
   readonly wasLinked = address.hash() !== "";
   /** The first place has loaded. */
   hasPlace = $state(false);
+  /** Resolves when the place that is loading is there, or was given up. */
+  settled: Promise<unknown> = Promise.resolve();
   #find!: FindPlace;
   #loading = new AbortController();
 
@@ -125,7 +127,7 @@ class Router {
     this.#loading.abort();
     const { signal } = (this.#loading = new AbortController());
     this.target = { ...route };
-    const place = await this.#find(route, signal).catch(() => notLoaded);
+    const place = await (this.settled = this.#find(route, signal).catch(() => notLoaded));
     if (signal.aborted) return "";
     if (typeof place === "function") {
       if (this.hasPlace) this.stay();
