@@ -305,7 +305,9 @@ test("a simulation that loses a command gives no verdict, and does not spoil the
   const source = lessonWith("check S2 is down", "seed 68\nuntil S1 leads\nput a 1");
   const handIn = { lesson: parseLesson(source), step: 1, attempt: await attemptWith("crash S2", source) };
   const send = vi.spyOn(cluster, "send");
-  send.mockImplementation((command) => (command.case === "act" ? Promise.resolve(null) : WasmCluster.prototype.send.call(cluster, command)));
+  send.mockImplementation((command) =>
+    command.case === "act" ? Promise.resolve(null) : WasmCluster.prototype.send.call(cluster, command),
+  );
   await expect(judgeHandIn(handIn, cluster)).rejects.toThrow("not running");
   send.mockRestore();
   expect((await judgeHandIn(handIn, cluster)).flaw).toBeNull();

@@ -104,7 +104,10 @@ function homeworkRow(key: AnswerKey, received: Received, { title, name, madeMill
   const strayAttempts = tasks.flatMap((given) => (attempts.includes(given) ? [] : given.attempts));
   const cells = exercises.map(({ kind, number, step, key: ownKey }): Cell => {
     const found = (kind === "task" ? attempts : answers)[number - 1];
-    const given: Partial<GivenAnswer & GivenTask> = found ?? { key: ownKey, ...(kind === "task" ? { attempts: strayAttempts } : { texts: strayTexts }) };
+    const given: Partial<GivenAnswer & GivenTask> = found ?? {
+      key: ownKey,
+      ...(kind === "task" ? { attempts: strayAttempts } : { texts: strayTexts }),
+    };
     return {
       id: `${received.id} ${given.key}`,
       isGuessed: !found,

@@ -53,7 +53,8 @@ export function gradeOf(key: AnswerKey, exercise: Exercise, cell: Cell, findings
   if (mark !== undefined && mark > exercise.points) return { state: "open", points: null, ...shown };
   if (mark !== undefined) return { state: "marked", points: mark, ...shown };
   const { kind } = exercise;
-  const state = kind === "task" ? stateOfTask(cell, findings) : kind === "choice" && !cell.isGuessed ? stateOfChoice(key, exercise, cell) : "open";
+  const state =
+    kind === "task" ? stateOfTask(cell, findings) : kind === "choice" && !cell.isGuessed ? stateOfChoice(key, exercise, cell) : "open";
   return { state, points: state === "right" ? exercise.points : state === "wrong" ? 0 : null, ...shown };
 }
 

@@ -47,7 +47,6 @@ test("a step that is only a solution stays without it, and an instruction with a
   ).toEqual(["Your teacher has left this step out.", "**Answer briefly:** Think first."]);
 });
 
-
 test.each([
   "**For teachers:** They overlap:\n\n- SECRET\n\nSECRET\n\n| a |\n|---|\n| SECRET |",
   "**Answer:**\n\nSECRET",

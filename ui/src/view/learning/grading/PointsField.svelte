@@ -39,7 +39,9 @@
     oninput={change}
   />
   <span class="muted nowrap">/ {exercise.points}</span>
-  {#if isWrong}<p class="bad" role="alert">{t("This does not count. Type a number from 0 to {points}, with at most two decimals.", { points: exercise.points })}</p>{/if}
+  {#if isWrong}<p class="bad" role="alert">
+      {t("This does not count. Type a number from 0 to {points}, with at most two decimals.", { points: exercise.points })}
+    </p>{/if}
 </div>
 
 <style>

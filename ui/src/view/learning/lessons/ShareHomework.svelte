@@ -82,7 +82,10 @@
       {const chained = $derived(chainedTasks(made.text))}
       {#if chained}
         <p class="wait">
-          {t("These begin wherever a student has left the task before, even unsolved: {tasks}. For the same start, begin their block with a scene or with “back to step”.", { tasks: chained })}
+          {t(
+            "These begin wherever a student has left the task before, even unsolved: {tasks}. For the same start, begin their block with a scene or with “back to step”.",
+            { tasks: chained },
+          )}
         </p>
       {/if}
       {#if hasImageFiles}<p class="muted">{t("It does not contain image files. Readers see an image’s description instead.")}</p>{/if}
