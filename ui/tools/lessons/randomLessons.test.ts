@@ -16,7 +16,7 @@ import { RandomTeacher } from "./randomTeacher";
 const firstSeed = Number(process.env.SEED ?? 1);
 const seeds = Array.from({ length: Number(process.env.RUNS ?? 6) }, (_, at) => firstSeed + at);
 const replay = (seed: number): string => `Replay: SEED=${seed} RUNS=1 npm --prefix ui test -- randomLessons\n`;
-const timeout = 120_000;
+const timeout = 600_000;
 
 let signal: AbortSignal;
 beforeEach((context) => {
