@@ -4,7 +4,8 @@ import { describeNumberedMessage } from "../model/command/describeMigrated";
 import { toSentence } from "../model/words/format";
 import type { WatchMet } from "../pb/sessionpb/v1/session_pb";
 import { stepWithoutCluster, type Lesson, type Mistake, type ScriptLine, type Task } from "./lesson";
-import { LessonPlayer, type LessonCluster } from "./lessonPlayer";
+import { LessonPlayer } from "./lessonPlayer";
+import type { LessonCluster } from "./lessonRuns";
 import { hasOtherRevision, mayGoDifferently } from "./migrateLesson";
 import { parseScriptLine } from "./script";
 

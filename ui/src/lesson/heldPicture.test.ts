@@ -3,7 +3,8 @@ import { Pace } from "../pb/sessionpb/v1/session_pb";
 import { Simulation } from "../source/simulation/simulation";
 import { StateViewer } from "../source/stateViewer";
 import { imitateBrowser, until } from "../../tools/testing/processWorker";
-import { LessonPlayer, type LessonCluster } from "./lessonPlayer";
+import { LessonPlayer } from "./lessonPlayer";
+import type { LessonCluster } from "./lessonRuns";
 import { parseLesson } from "./parseLesson";
 
 vi.mock("../source/simulation/loadWasm", async () => ({ loadWasm: (await import("../../tools/testing/processWorker")).compileWasm }));

@@ -2,7 +2,7 @@
 import { t } from "../i18n";
 import { linkedLesson } from "./lessonAddress";
 import { splitMarkdown, splitSteps, type CodeBlock, type LessonBlocks, type MarkdownBlock, type StepBlocks } from "./markdown";
-import { directiveOf } from "./script";
+import { directiveOf, stepBackTo } from "./script";
 
 /** Lessons that include each other several times could otherwise grow without end. */
 const stepsMax = 1000;
@@ -49,7 +49,6 @@ export interface Path {
   readonly script: readonly string[];
 }
 
-const backTo = (line: string): number => Number(/^back to step (\d+)$/i.exec(line)?.[1] ?? 0);
 const sceneOf = (step: StepBlocks): CodeBlock[] => step.filter((block) => isCode(block, "scene", "logs"));
 const scriptOf = (step: StepBlocks): string[] => linesIn(step, "").filter((line) => !directiveOf(line).name);
 const directivesOf = (step: StepBlocks, name: string): string[] => linesIn(step, "").filter((line) => directiveOf(line).name === name);
@@ -59,7 +58,10 @@ export function pathsOf(steps: readonly StepBlocks[]): Path[] {
   const paths: Path[] = [{ scene: [], script: [] }];
   for (const step of steps) {
     let path = sceneOf(step).length > 0 ? { scene: sceneOf(step), script: [] } : paths.at(-1)!;
-    for (const line of scriptOf(step)) path = backTo(line) ? (paths[backTo(line)] ?? path) : { ...path, script: [...path.script, line] };
+    for (const line of scriptOf(step)) {
+      const back = stepBackTo(line);
+      path = back ? (paths[back] ?? path) : { ...path, script: [...path.script, line] };
+    }
     paths.push(path);
   }
   return paths;
@@ -121,7 +123,8 @@ class Includer {
     for (const step of steps.slice(first - 1, last)) {
       if (sceneOf(step).length > 0) played = { scene: sceneOf(step), script: [] };
       for (const line of scriptOf(step)) {
-        const target = backTo(line) ? paths[backTo(line)] : undefined;
+        const back = stepBackTo(line);
+        const target = back ? paths[back] : undefined;
         const own = target && this.#ends.get(target);
         if (target) played = own ? { scene: [], script: [`back to step ${own}`] } : unseen(target);
         else played = { ...played, script: [...played.script, line] };

@@ -2,58 +2,20 @@
  * Plays a lesson on a simulated cluster, in the page or in a test. Where a step ends depends only on the lesson, not on how fast or in
  * how many pieces it is played.
  */
-import { create } from "@bufbuild/protobuf";
 import { fromCore, t, type Wording } from "../i18n";
 import { commandActions } from "../model/command/commandActions";
 import type { CommandLimits } from "../model/command/limits";
 import { limitsOf } from "../model/command/limitsOf";
 import { parseCommand } from "../model/command/parseCommand";
-import { noCluster } from "../model/state/state";
 import { toSentence } from "../model/words/format";
-import { RunSchema, type Action, type Config, type Run } from "../pb/sessionpb/v1/run_pb";
-import { Future, Pace, type Reply, type WatchMet } from "../pb/sessionpb/v1/session_pb";
+import type { Action, Run } from "../pb/sessionpb/v1/run_pb";
+import { Pace, type Reply, type WatchMet } from "../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../source/source";
-import { continuesLesson, isSamePosition, positionOf, readersActions, type Attempt } from "./attempt";
+import { continuesLesson, isSamePosition, readersActions } from "./attempt";
 import type { Lesson, Mistake, ScriptLine, Step, Task } from "./lesson";
-import { sceneConfig } from "./scene";
-import { addSceneLogs } from "./sceneLogs";
-import { TaskAttempt, type PlayedCluster } from "./taskAttempt";
-import { findExcluded, taskRefusal } from "./taskRules";
-
-/** The simulated cluster that the lesson is played on. */
-export interface LessonCluster extends PlayedCluster {
-  /** Shows another run beside this one, at the same time. own: the configuration of this run. without: the commands that it lacks. */
-  compare?(other: Run, own: Config, without: readonly string[]): Promise<unknown>;
-  /** That other run, as it is now. */
-  otherRun?(): Promise<Run | undefined>;
-  /** Stops or continues to show what happens. What the reader must not see takes many frames, and long on a busy machine. */
-  holdPicture?(isHeld: boolean): void;
-}
-
-/** An attempt with all that the reader needs to continue it. */
-export interface OwnAttempt extends Attempt {
-  /** How many hints are shown. */
-  readonly hints?: number;
-  /** The run that the lesson compares with, if the reader's commands have reached it: now, and when the task began. */
-  readonly other?: Run;
-  readonly otherAtStart?: Run;
-}
-
-/** The sequence number alone does not say how much time has passed since the event. */
-interface Instant {
-  readonly seq: bigint;
-  readonly nowMicros: bigint;
-}
-
-/** Where a step has ended. */
-interface Position extends Instant {
-  /** With the position in steps and time. */
-  readonly run: Run;
-  /** Which of the lesson's clusters it is: the number of the step that has started it. */
-  readonly cluster: number;
-  /** See LessonPlayer.otherRun. */
-  readonly otherRun: Run | undefined;
-}
+import { LessonRuns, type LessonCluster, type OwnAttempt } from "./lessonRuns";
+import { TaskAttempt } from "./taskAttempt";
+import { taskRefusal } from "./taskRules";
 
 const scriptWatch = 1;
 
@@ -102,8 +64,6 @@ export class LessonPlayer {
 
   /** The attempt at the task continues an earlier one. */
   isResumed = false;
-  /** The run that this one is compared with, if the reader has acted since the comparison began. */
-  otherRun: Run | undefined;
 
   /** Is asked for an attempt to continue when the reader comes to a task. ofLesson: the run with which the task begins. */
   earlierAttempt?: (ofLesson: Run) => Promise<OwnAttempt | null>;
@@ -117,11 +77,7 @@ export class LessonPlayer {
   readonly #changed: () => void;
   /** Carries out everything at once, as tests do. */
   readonly #instantly: boolean;
-  /** Where each step has ended so far. */
-  readonly #ends: Position[] = [];
-  #clusters = 0;
-  /** The clusters that repeat what has happened in another one, each with a position in that one. */
-  readonly #repeated = new Map<number, { readonly from: Position; readonly config: Config; readonly without: readonly string[] }>();
+  readonly #runs: LessonRuns;
   /** Playback of the current line was asked to end at once. */
   #hurried = false;
   #waiting: ((met: WatchMet | null) => void) | null = null;
@@ -131,8 +87,6 @@ export class LessonPlayer {
   #target = 0;
   /** Increases whenever another step begins, so that what an earlier one still waits for has no effect. */
   #turn = 0;
-  /** The reader has acted since the last step of the lesson, so what follows is worth keeping. */
-  #readerActed = false;
   /** How many of the reader's actions are on their way. */
   #acting = 0;
 
@@ -141,6 +95,12 @@ export class LessonPlayer {
     this.#cluster = cluster;
     this.#changed = changed;
     this.#instantly = options.instantly ?? false;
+    this.#runs = new LessonRuns(cluster, {
+      turn: () => this.#turn,
+      isInStep: () => this.running && !this.wandered,
+      send: (command, line = this.step.line) => this.#send(line, command),
+      report: (line, sentence) => this.#report(line, sentence),
+    });
   }
 
   get step(): Step {
@@ -158,12 +118,17 @@ export class LessonPlayer {
 
   /** The run where the step's task begins; undefined before that. */
   get taskStart(): Run | undefined {
-    return this.taskAttempt ? this.#ends[this.stepIndex].run : undefined;
+    return this.taskAttempt ? this.#runs.ends[this.stepIndex].run : undefined;
+  }
+
+  /** See LessonRuns.otherRun. */
+  get otherRun(): Run | undefined {
+    return this.#runs.otherRun;
   }
 
   /** What otherRun was when the step's task began. */
   get otherRunAtStart(): Run | undefined {
-    return this.#ends[this.stepIndex]?.otherRun;
+    return this.#runs.ends[this.stepIndex]?.otherRun;
   }
 
   /** An action of the reader has yet to reach a run. */
@@ -225,7 +190,7 @@ export class LessonPlayer {
 
   /** A step that was left out on the way to a later one has to be played first. */
   #goBack(index: number): Promise<void> {
-    return this.#ends[index] ? this.#revisit(index) : this.#enterAll(0, index);
+    return this.#runs.ends[index] ? this.#revisit(index) : this.#enterAll(0, index);
   }
 
   /** Returns to the end of the current step after the reader has tried something else. */
@@ -266,32 +231,17 @@ export class LessonPlayer {
 
   /** Begins the task with an attempt that continues the lesson's run. If the core refuses that, the task begins afresh. */
   async #resume(task: Task, attempt: OwnAttempt, turn: number): Promise<void> {
-    const ofLesson = this.#ends[this.stepIndex];
-    const resetTo = async (run: Run): Promise<boolean> => {
-      const reply = turn === this.#turn ? await this.#cluster.send({ case: "reset", value: { run, restorePosition: true } }) : null;
-      return reply !== null && !reply.failure && turn === this.#turn;
-    };
     this.#cluster.holdPicture?.(true);
-    // The reader may leave the step before all of the attempt is back.
-    this.#readerActed = true;
-
     const { run, start } = attempt;
-    const atStart = { ...run, ...positionOf(start), actions: run.actions.slice(0, start.actionsDone) };
-    const hasOwnStart = !isSamePosition(ofLesson.run, start);
-    const hasStart = !hasOwnStart || (await resetTo(atStart));
-    const { seq, nowMicros } = hasOwnStart ? this.#cluster.state.status! : ofLesson;
-    const isResumed = hasStart && (await resetTo(run));
-    if (!isResumed) await resetTo(ofLesson.run);
+    const ofLesson = this.#runs.ends[this.stepIndex].run;
+    const isResumed = await this.#runs.restoreAttempt(this.stepIndex, attempt);
     if (turn !== this.#turn) return;
-
     if (isResumed) {
-      if (hasOwnStart) this.#ends[this.stepIndex] = { ...ofLesson, run: atStart, seq, nowMicros, otherRun: attempt.otherAtStart };
-      this.actions = readersActions(ofLesson.run, run).filter((index) => index >= start.actionsDone).length;
-      this.otherRun = attempt.other;
+      this.actions = readersActions(ofLesson, run).filter((index) => index >= start.actionsDone).length;
       this.wandered = !isSamePosition(start, run) || actionsIn(attempt.other) !== actionsIn(attempt.otherAtStart);
     }
     // The reader's next command waits for the task to begin, so it reaches both runs.
-    await this.#compare();
+    await this.#runs.compare();
     if (turn !== this.#turn) return;
     this.isResumed = isResumed;
     await this.#newAttempt(task).resume(this.actions > 0 && this.actions === task.rules.commandsMax);
@@ -307,7 +257,7 @@ export class LessonPlayer {
     if (this.stepIndex !== this.target) return () => t("The lesson is still on its way to this step. Try again in a moment.");
     const { task } = this.step;
     if (!task) return null;
-    const isBeforeTask = this.taskAttempt !== null && this.#cluster.state.status!.seq < this.#ends[this.stepIndex].seq;
+    const isBeforeTask = this.taskAttempt !== null && this.#cluster.state.status!.seq < this.#runs.ends[this.stepIndex].seq;
     if (isBeforeTask) return () => t("You have gone back to before the task began. Go forward again to act.");
     const done = this.taskAttempt ? this.actions : 0;
     const limits = this.#limits;
@@ -326,12 +276,11 @@ export class LessonPlayer {
     const attempt = this.#attempting || this.taskAttempt?.isOver ? null : this.taskAttempt;
     this.actions++;
     this.#acting++;
-    this.wandered = this.#readerActed = true;
+    this.wandered = this.#runs.readerActed = true;
     this.#changed();
     const sendAndNote = async (): Promise<Reply | null> => {
       const sent = await send();
-      const otherRun = this.#repeated.has(this.#clusters) ? await this.#cluster.otherRun?.() : undefined;
-      if (otherRun && turn === this.#turn) this.otherRun = otherRun;
+      if (turn === this.#turn) await this.#runs.noteOtherRun();
       return sent;
     };
     const acted = attempt?.act(action, sendAndNote, this.actions === task?.rules.commandsMax) ?? sendAndNote();
@@ -370,7 +319,7 @@ export class LessonPlayer {
     else if (this.taskAttempt) {
       if (!this.solved) this.actionsToSolve = this.actions;
       this.taskAttempt.watchMet(met);
-      this.wandered ||= !this.running && this.#cluster.state.status?.seq !== this.#ends[this.stepIndex].seq;
+      this.wandered ||= !this.running && this.#cluster.state.status?.seq !== this.#runs.ends[this.stepIndex].seq;
       this.#changed();
     }
   }
@@ -396,15 +345,12 @@ export class LessonPlayer {
     if (!this.lesson.steps.slice(0, index + 1).some((step) => step.scene)) return;
     if (scene || unseen) this.#cluster.holdPicture?.(true);
     if (scene) await this.#startScene(scene, turn);
-    else if (script.length > 0 || this.#beginsAfresh(index)) await this.#restore(this.#ends[index - 1]);
+    else if (script.length > 0 || this.#beginsAfresh(index)) await this.#runs.restore(index - 1);
     await this.#runScript(script, turn, unseen);
     if (turn !== this.#turn) return;
     if (!unseen) this.#cluster.holdPicture?.(false);
     this.actions = 0;
-    const { status } = this.#cluster.state;
-    const run = await this.#cluster.send({ case: "exportRun", value: {} });
-    if (turn !== this.#turn || !status || run?.result.case !== "run") return;
-    this.#ends[index] = { run: run.result.value, seq: status.seq, nowMicros: status.nowMicros, cluster: this.#clusters, otherRun: this.otherRun };
+    if (!(await this.#runs.noteEnd(index)) || turn !== this.#turn) return;
     if (task) await (unseen ? this.#beginTask(task) : this.#continueTask(task, turn));
     if (turn !== this.#turn) return;
     this.running = false;
@@ -422,10 +368,10 @@ export class LessonPlayer {
     const turn = this.#begin(index);
     // The picture goes back at once, but the core may take long to follow.
     this.#changed();
-    this.arrived = this.#restore(this.#ends[index]).then(async () => {
+    this.arrived = this.#runs.restore(index).then(async () => {
       if (turn === this.#turn) this.#cluster.holdPicture?.(false);
       const { task } = this.step;
-      if (turn === this.#turn && task && this.#ends[index]) await (afresh ? this.#beginTask(task) : this.#continueTask(task, turn));
+      if (turn === this.#turn && task && this.#runs.ends[index]) await (afresh ? this.#beginTask(task) : this.#continueTask(task, turn));
     });
     await this.arrived;
     this.#changed();
@@ -442,83 +388,16 @@ export class LessonPlayer {
   }
 
   async #startScene(scene: NonNullable<Step["scene"]>, turn: number): Promise<void> {
-    const defaults = this.#cluster.state.hello?.configDefault;
-    if (!defaults) return;
-    const { repeats } = scene;
-    const from = repeats && this.#ends[repeats.step - 1];
-    if (repeats && !from) {
-      this.#report(repeats.line, t("no step before this one is step {step}", { step: repeats.step }));
-      return;
-    }
-    const begin = repeats?.from === undefined ? from : this.#ends[repeats.from - 1];
-    if (repeats && from && (begin?.cluster !== from.cluster || begin.nowMicros > from.nowMicros)) {
-      this.#report(repeats.line, t("after “from”, name a step of the same cluster that comes before step {step}", { step: repeats.step }));
-      return;
-    }
-    let config = sceneConfig(scene.settings, from?.run.config ?? defaults, ({ line, sentence }) => this.#report(line, sentence));
-    if (scene.logs) {
-      const { config: withLogs, mistake } = await addSceneLogs(config, scene.logs, this.lesson.revision);
-      if (turn !== this.#turn) return;
-      if (mistake) this.#report(mistake.line, mistake.sentence);
-      config = withLogs;
-    }
-    this.#clusters = this.stepIndex + 1;
-    this.otherRun = undefined;
-    const run = from ? repeatRun(from.run, config, repeats.without, begin!.run) : create(RunSchema, { config });
-    await this.#send(scene.settings[0]?.line ?? this.step.line, { case: "reset", value: { run, restorePosition: from !== null } });
-    if (repeats && from) this.#repeated.set(this.#clusters, { from, config, without: repeats.without });
+    if (!(await this.#runs.startScene(scene, this.stepIndex, this.lesson))) return;
     await this.#runScript(scene.script, turn, true);
-    if (turn === this.#turn) await this.#compare();
-  }
-
-  /** Shows the run that this one repeats, as far as the lesson and the reader have played it. */
-  async #compare(): Promise<void> {
-    const repeated = this.#repeated.get(this.#clusters);
-    const whole = this.#ends.filter((end) => end.cluster === repeated?.from.cluster).at(-1);
-    if (!repeated || !whole) return;
-    // A comparison belongs to the run that is shown.
-    this.#cluster.holdPicture?.(false);
-    const turn = this.#turn;
-    const before = this.#cluster.state.status!;
-    await this.#cluster.compare?.(this.otherRun ?? whole.run, repeated.config, repeated.without);
-    // The reader may have let time pass while the other run was loading, which must not move the end of the step.
-    const isInStep = turn === this.#turn && this.running && !this.wandered;
-    if (isInStep && !this.#standsAt(before)) await this.#seek(before, Future.KEEP);
-  }
-
-  async #restore(to: Position | undefined): Promise<void> {
-    if (!to) return;
-    const isSameCluster = to.cluster === this.#clusters;
-    const readerActed = this.#readerActed;
-    if (isSameCluster && !readerActed && this.#standsAt(to)) return;
-    const hasOtherChanged = this.otherRun !== to.otherRun;
-    this.otherRun = to.otherRun;
-    // A scene that repeats another one can have actions that are still to come, and a seek would drop them.
-    const canSeek = isSameCluster && to.run.actionsDone === to.run.actions.length;
-    if (canSeek) await this.#seek(to, readerActed ? Future.BRANCH : Future.DISCARD);
-    else {
-      await this.#send(this.step.line, { case: "reset", value: { run: to.run, restorePosition: true } });
-      this.#clusters = to.cluster;
-    }
-    this.#readerActed = false;
-    // A reset ends a comparison, and the reader's commands may have gone to the other run, too.
-    if (!canSeek || readerActed || hasOtherChanged) await this.#compare();
-  }
-
-  #standsAt({ seq, nowMicros }: Instant): boolean {
-    const { status } = this.#cluster.state;
-    return status?.seq === seq && status.nowMicros === nowMicros && !status.playing;
-  }
-
-  async #seek({ seq, nowMicros }: Instant, future: Future): Promise<void> {
-    await this.#send(this.step.line, { case: "seek", value: { seq, nowMicros, future } });
+    if (turn === this.#turn) await this.#runs.compare();
   }
 
   #newAttempt(task: Task): TaskAttempt {
     this.#watchesTask = true;
     this.taskAttempt = new TaskAttempt(task, {
       cluster: this.#cluster,
-      afterSeq: this.#ends[this.stepIndex].seq,
+      afterSeq: this.#runs.ends[this.stepIndex].seq,
       isTyped: this.step.typed !== "",
       isHomework: this.lesson.isHomework,
       actionsOf: (command) => this.parse(command).actions,
@@ -528,7 +407,7 @@ export class LessonPlayer {
 
   /** Begins the task with the reader's earlier attempt, if there is one that fits. Meanwhile, the reader's commands wait. */
   async #continueTask(task: Task, turn: number): Promise<void> {
-    const { run } = this.#ends[this.stepIndex];
+    const { run } = this.#runs.ends[this.stepIndex];
     const earlier = this.earlierAttempt ? await this.earlierAttempt(run) : null;
     if (turn !== this.#turn) return;
     if (!earlier || !continuesLesson(run, earlier)) return this.#beginTask(task);
@@ -553,8 +432,8 @@ export class LessonPlayer {
           await this.#runCommand(line);
           break;
         case "back":
-          if (!this.#ends[line.step - 1]) this.#report(line.line, t("no step before this one is step {step}", { step: line.step }));
-          await this.#restore(this.#ends[line.step - 1]);
+          if (!this.#runs.ends[line.step - 1]) this.#report(line.line, t("no step before this one is step {step}", { step: line.step }));
+          await this.#runs.restore(line.step - 1);
           break;
         case "wait":
           await this.#runUntil(line, `${line.micros / 1000} ms pass`, 0, unseen || line.hidden);
@@ -626,13 +505,4 @@ export class LessonPlayer {
     this.mistake ??= mistake;
     if (!this.mistakes.some((m) => m.line === line && m.sentence === mistake.sentence)) this.mistakes.push(mistake);
   }
-}
-
-/** The same actions at the same times, up to the run's position. begin: the same run at the position at which the new one is shown. */
-function repeatRun({ version, actions, actionsDone }: Run, config: Config, without: readonly string[], begin: Run): Run {
-  // An action lists all settings. Comparing it with the start also leaves out those that would bring a left-out setting back.
-  const start = { ...noCluster, config: begin.config ?? null };
-  const repeated = (count: number) => actions.slice(0, count).filter((a) => !findExcluded(without, a, start));
-  const position = { actionsDone: repeated(begin.actionsDone).length, nowMicros: begin.nowMicros, byTime: true };
-  return create(RunSchema, { version, config, actions: repeated(actionsDone).map((a) => ({ ...a, byTime: true })), ...position });
 }

@@ -26,8 +26,14 @@ export function parseScriptLine({ line, text }: MarkdownLine): ScriptLine {
   if (until) return { kind: "until", line, text, condition: until[1], microsMax: duration(until[2] ?? "0") || untilMicrosMax, hidden };
   if (/^[\d.,]+\s*(us|µs|ms|s|min)$/i.test(rest)) return { kind: "wait", line, text, micros: duration(rest), hidden };
   if (hidden) throw new Error(t("After skip comes a time or a condition, for example: skip 8 s, not {text}", { text: rest }));
-  const back = /^back to step (\d{1,3})$/i.exec(plain);
-  return back ? { kind: "back", line, text, step: Number(back[1]) } : { kind: "command", line, text };
+  const step = stepBackTo(text);
+  return step === null ? { kind: "command", line, text } : { kind: "back", line, text, step };
+}
+
+/** The number in a line "back to step 4"; null for any other line. */
+export function stepBackTo(text: string): number | null {
+  const back = /^back to step (\d{1,3})$/i.exec(plainText(text));
+  return back && Number(back[1]);
 }
 
 export function duration(text: string): number {

@@ -1,7 +1,8 @@
 /** Plays a lesson, and checks that the picture of each step has what the step's words name and what it points at. */
 import { fromBinary } from "@bufbuild/protobuf";
 import type { Lesson, Mistake } from "../../src/lesson/lesson";
-import { LessonPlayer, type LessonCluster } from "../../src/lesson/lessonPlayer";
+import { LessonPlayer } from "../../src/lesson/lessonPlayer";
+import type { LessonCluster } from "../../src/lesson/lessonRuns";
 import { nameOf } from "../../src/lesson/mentions";
 import { namedAt, openedAt, panelsAt, writtenInLesson, writtenInRun } from "../../src/lesson/stepFocus";
 import type { WasmCluster } from "../lessons/wasmCluster";

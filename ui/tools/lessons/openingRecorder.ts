@@ -5,7 +5,8 @@ import { CommandSchema, FrameSchema, RequestSchema, type Command, type Frame, ty
 import { recordedId, sliceMicros, type Exchange } from "../../src/source/simulation/opening";
 import type { CommandInit } from "../../src/source/source";
 import type { Lesson } from "../../src/lesson/lesson";
-import { LessonPlayer, type LessonCluster } from "../../src/lesson/lessonPlayer";
+import { LessonPlayer } from "../../src/lesson/lessonPlayer";
+import type { LessonCluster } from "../../src/lesson/lessonRuns";
 import { startCore, type Core } from "./wasmCluster";
 
 /** An opening ends with the last step that fits. With brotli, it has about a sixth of the size. */

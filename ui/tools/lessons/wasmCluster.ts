@@ -5,7 +5,7 @@ import { applyFrame, noSessionState, type SessionState } from "../../src/model/e
 import type { Event } from "../../src/pb/sessionpb/v1/event_pb";
 import { CommandSchema, FrameSchema, Pace, RequestSchema, type Command, type Reply, type WatchMet } from "../../src/pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../../src/source/source";
-import type { LessonCluster } from "../../src/lesson/lessonPlayer";
+import type { LessonCluster } from "../../src/lesson/lessonRuns";
 import { useAnalyzerIn } from "./wasmAnalyzer";
 
 declare const globalThis: {

@@ -6,11 +6,12 @@ import { RunSchema } from "../../pb/sessionpb/v1/run_pb";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
 import type { Attempt } from "../attempt";
 import { packText } from "../lessonLink";
-import { LessonPlayer, type LessonCluster } from "../lessonPlayer";
+import { LessonPlayer } from "../lessonPlayer";
+import type { LessonCluster } from "../lessonRuns";
 import { latestRevision } from "../../model/runs/revision";
 import { parseLesson } from "../parseLesson";
 import { parseScriptLine } from "../script";
-import { decodeHandIn, encodeHandIn } from "./handInLink";
+import { decodeSolution, encodeSolution } from "./solutionLink";
 import { judgeHandIn } from "./judgeHandIn";
 import { taskFingerprint } from "./taskFingerprint";
 
@@ -44,7 +45,7 @@ async function attemptWith(lines: string, source: string, step = 1): Promise<Att
 
 /** Through a link, as a teacher gets it. */
 async function judge(source: string, attempt: Attempt, step = 1) {
-  const handIn = await decodeHandIn(await encodeHandIn({ source, lesson: parseLesson(source), step, attempt }));
+  const handIn = await decodeSolution(await encodeSolution({ source, lesson: parseLesson(source), step, attempt }));
   const judgement = await judgeHandIn(handIn, cluster);
   const fingerprint = taskFingerprint(handIn.lesson, step, latestRevision(cluster.state.hello));
   return { ...judgement, flaw: judgement.flaw?.() ?? "", fingerprint };
@@ -351,7 +352,7 @@ test("the fingerprint changes with all that decides a task, and with no wording"
 });
 
 test.each(["null", "[]", "{", '{"lesson":"# T","step":0,"run":"","start":""}'])("a link with %s is damaged", async (json) => {
-  await expect(decodeHandIn(`#solution=${await packText(json)}`)).rejects.toThrow("cut off or damaged");
+  await expect(decodeSolution(`#solution=${await packText(json)}`)).rejects.toThrow("cut off or damaged");
 });
 
 const folder = "public/lessons/en";

@@ -22,7 +22,7 @@ import { LessonPlayer } from "../lessonPlayer";
 import { goTo, migrateAttempt } from "../migrateAttempt";
 import { outcomeMicrosMax } from "../taskAttempt";
 import { taskRefusal } from "../taskRules";
-import type { HandIn } from "./handInLink";
+import type { SingleSolution } from "./solutionLink";
 
 interface GivenCommand {
   readonly micros: number;
@@ -55,7 +55,7 @@ const unplayable = (flaw: Wording): Judgement => ({ flaw, commands: [], hasOwnSt
 
 const isOtherRun: Wording = () => t("The student’s run does not continue the one that the lesson begins.");
 
-export type TaskWithAttempt = Pick<HandIn, "lesson" | "step" | "attempt">;
+export type TaskWithAttempt = Pick<SingleSolution, "lesson" | "step" | "attempt">;
 
 /** A lesson that has been played up to a task. ofLesson: the run with which that begins, unless the lesson fails before. */
 type PlayedLesson = Pick<LessonPlayer, "lesson" | "stepIndex" | "mistakes"> & { readonly ofLesson: Run | undefined };

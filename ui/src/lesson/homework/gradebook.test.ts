@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from "vitest";
 import { attemptAt, cluster, given, handInOf, homework, solutions, zipOf, type Student } from "../../../tools/testing/handIns";
-import { encodeHandIn } from "../handIn/handInLink";
+import { encodeSolution } from "../handIn/solutionLink";
 import { judgeHandIn } from "../handIn/judgeHandIn";
 import { packText } from "../lessonLink";
 import { parseLesson } from "../parseLesson";
@@ -139,7 +139,7 @@ test.each<[string, (link: string) => string]>([
 
 test("the links of single solutions share the row of their sender, and only the teacher's tasks judge them", async () => {
   const solutionOf = async (source: string, step: number, script: string): Promise<string> =>
-    site + (await encodeHandIn({ source, lesson: parseLesson(source), step, attempt: await attemptAt(source, step, script) }));
+    site + (await encodeSolution({ source, lesson: parseLesson(source), step, attempt: await attemptAt(source, step, script) }));
   const [first, second] = [await solutionOf(homework, 3, solutions[0]), await solutionOf(homework, 4, solutions[1])];
   const easier = await solutionOf(homework.replace("check two stores lead", "check S5 is down"), 3, "crash S5");
   const { table } = await grade({

@@ -4,7 +4,7 @@ import { groupBy } from "../../model/collections/groupBy";
 import { shorten } from "../../model/state/bytes";
 import { describeProblem } from "../../source/files/fileProblem";
 import { stepsThatLeadTo, writeRun, type Attempt } from "../attempt";
-import { decodeHandIn, type HandIn } from "../handIn/handInLink";
+import { decodeSolution, type SingleSolution } from "../handIn/solutionLink";
 import { taskKey } from "../handIn/taskFingerprint";
 import type { Lesson } from "../lesson";
 import { parseLesson } from "../parseLesson";
@@ -35,7 +35,7 @@ export class AnswerKey {
 }
 
 /** An attempt with the task that judges it. */
-export interface TaskAttempt extends Pick<HandIn, "lesson" | "step" | "attempt"> {
+export interface GivenAttempt extends Pick<SingleSolution, "lesson" | "step" | "attempt"> {
   /** Equal attempts at one task have the same, and so the same verdict. */
   readonly id: string;
   /** The same, but whenever the attempt ends. */
@@ -47,7 +47,7 @@ export interface Cell {
   /** Under which the teacher's own points for it are saved. It outlasts changes to the lesson. */
   readonly id: string;
   readonly texts: readonly string[];
-  readonly attempts: readonly TaskAttempt[];
+  readonly attempts: readonly GivenAttempt[];
   /** It has all answers that fit no question of the lesson, each after the question that the student had. */
   readonly isGuessed?: boolean;
 }
@@ -61,14 +61,14 @@ export interface Row {
   readonly notes: readonly Wording[];
 }
 
-export type Decoded = HomeworkHandIn | HandIn | Error | null;
+export type Decoded = HomeworkHandIn | SingleSolution | Error | null;
 
 /** Resolves with null for a file without a link. */
 export async function decodeReceived({ link }: Received): Promise<Decoded> {
-  return link ? (link.startsWith("#handin=") ? decodeHomework(link) : decodeHandIn(link)).catch((error: Error) => error) : null;
+  return link ? (link.startsWith("#handin=") ? decodeHomework(link) : decodeSolution(link)).catch((error: Error) => error) : null;
 }
 
-function taskAttempt(lesson: Lesson, step: number, attempt: Attempt): TaskAttempt {
+function givenAttempt(lesson: Lesson, step: number, attempt: Attempt): GivenAttempt {
   const { run, start } = attempt;
   const commandsId = `${step} ${writeRun({ ...run, steps: 0n, nowMicros: 0n })}`;
   const id = [commandsId, lesson.isHomework, run.steps, run.nowMicros, start.steps, start.nowMicros, start.actionsDone].join(" ");
@@ -112,21 +112,21 @@ function homeworkRow(key: AnswerKey, received: Received, { title, name, madeMill
       id: `${received.id} ${given.key}`,
       isGuessed: !found,
       texts: given.texts?.filter((text) => text.trim()) ?? [],
-      attempts: given.attempts?.map((attempt) => taskAttempt(key.homework, step, attempt)) ?? [],
+      attempts: given.attempts?.map((attempt) => givenAttempt(key.homework, step, attempt)) ?? [],
     };
   });
   return { ...row, cells, notes: known === exercises.length && known === givenKeys.size ? [] : [otherVersion] };
 }
 
 /** A link with the solution of one task has no name, and was made with the lesson itself. */
-function solutionRow(key: AnswerKey, received: Received, { lesson, step, attempt }: HandIn): Row {
+function solutionRow(key: AnswerKey, received: Received, { lesson, step, attempt }: SingleSolution): Row {
   const row = { received: [received], name: received.sender, madeMillis: 0 };
   const given = exercisesOf(lesson).findLast((exercise) => exercise.step === step)!;
   const tasks = key.exercises.filter(({ kind }) => kind === "task");
   const same = tasks.find((own) => taskKey(key.lesson, own.step) === given.key);
   const task = same ?? (titleOf(lesson) === key.title ? tasks[given.number - 1] : undefined);
   if (!task) return { ...row, cells: [], notes: [foreign(titleOf(lesson))] };
-  const attemptsAt = (exercise: Exercise): TaskAttempt[] => (exercise === task ? [taskAttempt(key.lesson, task.step, attempt)] : []);
+  const attemptsAt = (exercise: Exercise): GivenAttempt[] => (exercise === task ? [givenAttempt(key.lesson, task.step, attempt)] : []);
   const cells = key.exercises.map((exercise) => ({ id: received.id, texts: [], attempts: attemptsAt(exercise) }));
   return { ...row, cells, notes: same ? [] : [otherVersion] };
 }

@@ -6,7 +6,7 @@ import { toCsv } from "../../source/files/csv";
 import type { Judgement } from "../handIn/judgeHandIn";
 import { parseInline, plainText } from "../richText";
 import { exerciseName, sumPoints, type Exercise } from "./exercises";
-import type { AnswerKey, Cell, Row, TaskAttempt } from "./gradebook";
+import type { AnswerKey, Cell, Row, GivenAttempt } from "./gradebook";
 
 /** What is known beyond the hand-ins themselves. */
 export interface Findings {
@@ -22,7 +22,7 @@ export interface Grade {
   /** null while that is not decided. */
   readonly points: number | null;
   /** The one that has solved the task, or else the first. */
-  readonly attempt?: TaskAttempt;
+  readonly attempt?: GivenAttempt;
   /** It has solved the task from where the student has left an earlier one. */
   readonly hasOwnStart?: boolean;
 }

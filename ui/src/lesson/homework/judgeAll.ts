@@ -3,7 +3,7 @@ import { checkMillisMax, type UnseenCluster } from "../checkLesson";
 import { inTime } from "../handIn/backgroundJudge";
 import { judgeHandIn, type Judgement } from "../handIn/judgeHandIn";
 import { withUnseenSimulation } from "../unseenSimulation";
-import type { Cell, TaskAttempt } from "./gradebook";
+import type { Cell, GivenAttempt } from "./gradebook";
 import { isSolution } from "./grades";
 
 /** An attempt that takes longer waits until all others are judged, and then gets the whole time. */
@@ -11,7 +11,7 @@ const turnMillisMax = 3_000;
 const simulationsMax = 4;
 
 interface Job {
-  readonly attempt: TaskAttempt;
+  readonly attempt: GivenAttempt;
   readonly cell: Cell;
   readonly millisMax: number;
 }

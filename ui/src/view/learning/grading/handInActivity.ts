@@ -1,6 +1,6 @@
 /** What a student has handed in, as an activity: the student's run, with the task and a verdict beside it. */
 import { t } from "../../../i18n";
-import { decodeHandIn } from "../../../lesson/handIn/handInLink";
+import { decodeSolution } from "../../../lesson/handIn/solutionLink";
 import { decodeHomework } from "../../../lesson/homework/homeworkLink";
 import type { Route } from "../../../model/navigation/route";
 import { Simulation } from "../../../source/simulation/simulation";
@@ -32,7 +32,7 @@ export function handInActivity(): Activity {
 
 /** A link that cannot be read is a place too, so that the verdict on an earlier one does not stay. */
 export async function findHandIn(route: Route & { kind: "solution" }): Promise<Place> {
-  const decode = route.link.startsWith("#handin=") ? decodeHomework : decodeHandIn;
+  const decode = route.link.startsWith("#handin=") ? decodeHomework : decodeSolution;
   const handIn = await decode(route.link).catch((error: Error) => error);
   const isSolution = "attempt" in handIn;
   const watching = handInActivity();

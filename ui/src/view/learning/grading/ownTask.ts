@@ -1,7 +1,7 @@
 /** Finds the teacher's own task for a solution that was handed in. The lesson in its link decides nothing, because a student can change that. */
 import { t, type Wording } from "../../../i18n";
 import { isBuiltIn } from "../../../lesson/builtIn";
-import type { HandIn } from "../../../lesson/handIn/handInLink";
+import type { SingleSolution } from "../../../lesson/handIn/solutionLink";
 import type { TaskWithAttempt } from "../../../lesson/handIn/judgeHandIn";
 import { exerciseName, exercisesOf, titleOf } from "../../../lesson/homework/exercises";
 import { listGradings } from "../../../lesson/homework/storedHomework";
@@ -40,7 +40,7 @@ async function knownLessons(): Promise<string[]> {
 }
 
 /** The same task, or else the one at its place in a lesson with its title. Resolves with null if the teacher has neither. */
-export async function ownTaskFor({ lesson: linked, step, attempt }: HandIn): Promise<OwnTask | null> {
+export async function ownTaskFor({ lesson: linked, step, attempt }: SingleSolution): Promise<OwnTask | null> {
   const given = exercisesOf(linked).findLast((exercise) => exercise.step === step)!;
   const found = [];
   for (const text of await knownLessons()) {

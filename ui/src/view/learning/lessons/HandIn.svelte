@@ -2,7 +2,7 @@
 <script lang="ts">
   import { t } from "../../../i18n";
   import { handInCommandsMax, type Attempt } from "../../../lesson/attempt";
-  import { encodeHandIn } from "../../../lesson/handIn/handInLink";
+  import { encodeSolution } from "../../../lesson/handIn/solutionLink";
   import { parseLesson } from "../../../lesson/parseLesson";
   import { withIncluded } from "../../../lesson/writeLesson";
   import { offeredLink } from "../../../source/runs/shareLink";
@@ -18,7 +18,7 @@
 
   function makeLink(): Promise<string> {
     const source = withIncluded(learn.source);
-    return offeredLink(encodeHandIn({ source, lesson: parseLesson(source), step: learn.player!.stepIndex, attempt }), address.with);
+    return offeredLink(encodeSolution({ source, lesson: parseLesson(source), step: learn.player!.stepIndex, attempt }), address.with);
   }
 </script>
 

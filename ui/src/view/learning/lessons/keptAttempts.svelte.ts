@@ -5,7 +5,8 @@
 import { readAttempt, readRun, writeAttempt, writeRun, type WrittenAttempt } from "../../../lesson/attempt";
 import { taskFingerprint } from "../../../lesson/handIn/taskFingerprint";
 import { hashText } from "../../../lesson/hashText";
-import type { LessonPlayer, OwnAttempt } from "../../../lesson/lessonPlayer";
+import type { LessonPlayer } from "../../../lesson/lessonPlayer";
+import type { OwnAttempt } from "../../../lesson/lessonRuns";
 import { migrateAttempt } from "../../../lesson/migrateAttempt";
 import { withUnseenSimulation } from "../../../lesson/unseenSimulation";
 import { needsMigration } from "../../../model/runs/revision";
