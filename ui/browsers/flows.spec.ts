@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect } from "@playwright/test";
+import { Uint8ArrayReader, Uint8ArrayWriter, ZipWriter } from "@zip.js/zip.js";
 import { layoutProblems } from "../tests/layoutProblems";
 import { slideProblems } from "../tests/slideProblems";
 import { test } from "./fixtures";
@@ -283,4 +284,30 @@ test("a lesson gets a task in the editor, and its solution is handed in", async 
   await tab.open(await tab.text("textbox", "Link to your solution"));
   await tab.shows(/of your lesson “/);
   await tab.shows(/Solved with 1 command/);
+});
+
+test("homework is set, handed in, and graded from a zip file in a mail", async ({ served, tab, otherTab }) => {
+  await tab.open(`${served}#learn/lecture-homework`);
+  await tab.shows(/Which requests get its vote/);
+  await tab.click("button", "Share");
+  await tab.click("button", "Share as homework");
+  await otherTab.open(`${await tab.text("textbox", "Link to the homework")}/6`);
+  await otherTab.find("button", "Tick");
+  await otherTab.send("crash S5");
+  await otherTab.click("button", "wait");
+  await otherTab.shows(/A leader has been elected|Solved with/);
+  await otherTab.click("button", "Hand in…");
+  await otherTab.click("textbox", "Your name");
+  await otherTab.enter("Zoë");
+  const { content } = await otherTab.download("Save as a file");
+
+  const zip = new ZipWriter(new Uint8ArrayWriter(), { useWebWorkers: false });
+  await zip.add("Zoë Smith_7_assignsubmission_file_/a.txt", new Uint8ArrayReader(content));
+  const attachment = Buffer.from(await zip.close()).toString("base64");
+  await tab.reload();
+  await tab.shows(/Which requests get its vote/);
+  await tab.drop("mail.eml", `Content-Type: application/zip; name=all.zip\r\nContent-Transfer-Encoding: base64\r\n\r\n${attachment}\r\n`);
+  await tab.shows(/One hand-in is judged/);
+  await tab.click("button", /^Task 2: /);
+  await tab.shows(/Zoë[^]*crash S5/);
 });

@@ -168,3 +168,41 @@ test("a solution of a task that the student has made easier is not green, and a 
   await drop(page, [{ name: "solution.txt", text: solution }]);
   await expect(playground.notices).toContainText("Students have handed this in.");
 });
+
+test("on a phone, a link to a task shows its origin, its words and its buttons, and a row shows why it is not graded", async ({
+  page,
+  playground,
+}) => {
+  await page.setViewportSize({ width: 390, height: 664 });
+  await page.goto(`./${lessonLink(fixtures.given)}/4`);
+  await expect(card(page)).toContainText("Task 1 · 4 points");
+  await expect(playground.button("wait")).toBeEnabled();
+  const words = ["This lesson comes from a link.", "Make two stores lead."].map((text) => card(page).getByText(text));
+  const buttons = ["wait", "Tick", "Next message", "Type…"].map((name) => card(page).getByRole("button", { name, exact: true }));
+  for (const part of [...words, ...buttons]) await expect(part).toBeInViewport({ ratio: 0.99 });
+
+  await openOwnLesson(page);
+  await drop(page, [{ name: "cut.txt", text: "#handin=abc" }]);
+  await expect(page.getByRole("cell", { name: /cut off or damaged/ })).toBeInViewport({ ratio: 0.99 });
+  await expect(page.getByRole("main").getByRole("status").first()).toHaveText("One row could not be graded, and says why.");
+  await drop(page, [{ name: "a.txt", text: await fixtures.handInOf(fixtures.given, { name: "Ada", scripts: [[], [], ["crash S1"]] }) }]);
+  await rowOf(page, "Ada")
+    .getByRole("button", { name: /^Task 3: wrong/ })
+    .click();
+  await expect(page.getByText("Not solved.")).toBeVisible();
+});
+
+test("words before the first scene have no stage beside them, and the editor shows them as a slide", async ({ page, playground }) => {
+  await page.goto(
+    `./${lessonLink("# Week 1\n\nWelcome.\n\nToday is about **votes**.\n\n---\n\nS1 leads.\n\n```scene\nseed 68\nuntil S1 leads\n```\n")}`,
+  );
+  const store = page.getByRole("button", { name: /^S1 on the stage/ });
+  await expect(card(page)).toContainText("Today is about votes.");
+  await expect(page.locator(".stage-area")).toBeHidden();
+  await playground.button("Next").click();
+  await expect(store).toBeVisible();
+  await card(page).getByRole("button", { name: "Back" }).click();
+  await expect(store).toBeHidden();
+  await playground.button("Edit the lesson").click();
+  await expect(page.getByRole("group").filter({ hasText: "Preview" }).getByText("votes", { exact: true })).toBeVisible();
+});

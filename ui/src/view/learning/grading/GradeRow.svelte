@@ -167,4 +167,32 @@
     text-align: right;
     white-space: nowrap;
   }
+
+  @media (max-width: 860px) {
+    th,
+    .notes {
+      position: sticky;
+      left: 0;
+      background: var(--panel);
+      box-shadow: -1rem 0 var(--panel);
+    }
+
+    .points button {
+      scroll-margin-left: 10rem;
+    }
+
+    td.notes.notes {
+      grid-area: 2 / 1 / auto / -1;
+      width: calc(100vw - 2rem);
+      padding-block: 0;
+    }
+
+    td:last-child {
+      grid-area: 1 / -2;
+    }
+
+    .bad + td:last-child {
+      grid-column: 2;
+    }
+  }
 </style>

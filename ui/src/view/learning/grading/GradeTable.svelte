@@ -38,6 +38,13 @@
     states.flatMap(({ grades }, row) => grades().flatMap(({ state }, at) => (state === "open" ? 1 + row * exercises.length + at : []))),
   );
   const ungraded = $derived(rows.filter(({ cells }) => cells.length === 0).length);
+  const legend = $derived([
+    ["?", t("waits for your points")],
+    ["✎", t("your points")],
+    ["–", t("left empty")],
+    ["=", t("the same free text or timed commands as in another hand-in, which is usual for a short solution")],
+    ...(key.hasChainedTasks ? [["*", t("began where the student had left an earlier task")]] : []),
+  ]);
 
   let rowsShown = $state(shownGrading.grading!.leftAt ? Infinity : rowsAtOnce);
   $effect(() => {
@@ -97,11 +104,11 @@
   <div class="button-row">
     <p role="status">
       {#if rows.length > 0 && judging === 0}
-        {tn(rows.length - ungraded, "One hand-in is judged.", "{count} hand-ins are judged.")}
+        {#if ungraded < rows.length}{tn(rows.length - ungraded, "One hand-in is judged.", "{count} hand-ins are judged.")}{/if}
         {#if ungraded > 0}{tn(
             ungraded,
-            "One could not be graded, and its row says why.",
-            "{count} could not be graded, and their rows say why.",
+            "One row could not be graded, and says why.",
+            "{count} rows could not be graded, and say why.",
           )}{/if}
       {/if}
       {#if grading.removed.length > 0}
@@ -139,21 +146,21 @@
         {/each}
       </tbody>
     </table>
-    <ul class="muted">
-      <li>{t("A cell opens its answer, or its attempt on the stage. ? waits for your points, ✎ has them, and – was left empty.")}</li>
-      <li>
-        {t("= marks free text or timed commands that are identical in another hand-in. With a short solution, that is to be expected.")}
-      </li>
-      {#if key.hasChainedTasks}<li>{t("* marks a task that began where the student had left an earlier one.")}</li>{/if}
-    </ul>
+    <p class="muted">{t("A cell opens its answer, or its attempt on the stage.")}</p>
+    <dl class="muted">
+      {#each legend as [sign, meaning] (sign)}
+        <dt>{sign}</dt>
+        <dd>{meaning}</dd>
+      {/each}
+    </dl>
   {/if}
   <div class="muted"><StorageNote /></div>
 </div>
 
 <style>
   textarea {
-    flex: 1;
-    width: 12rem;
+    flex: 1 0 11rem;
+    width: 11rem;
     font: inherit;
     resize: none;
   }
@@ -173,10 +180,11 @@
 
   /* Each row is a grid of its own, so that the browser lays out only those in view. */
   table {
-    --columns: minmax(9rem, 14rem) repeat(calc(var(--exercises) + 1), 6rem) minmax(11rem, 1fr) 5rem;
+    --points: repeat(calc(var(--exercises) + 1), 6.4rem);
+    --columns: minmax(9rem, 14rem) var(--points) minmax(11rem, 1fr) 5rem;
     display: block;
     flex: none;
-    min-width: calc(25rem + 6rem * (var(--exercises) + 1));
+    min-width: calc(25rem + 6.4rem * (var(--exercises) + 1));
     font: inherit;
     font-size: 1rem;
   }
@@ -218,8 +226,38 @@
     font-weight: 400;
   }
 
-  ul,
   .muted {
     font-size: 1rem;
+  }
+
+  dl {
+    display: grid;
+    grid-template-columns: 1.5rem 1fr;
+    margin: 0;
+  }
+
+  dd {
+    margin: 0;
+  }
+
+  /* The table scrolls sideways. The names stay, and a row's notes are below its name; see GradeRow. */
+  @media (max-width: 860px) {
+    table {
+      --columns: 9rem var(--points) 5rem;
+      min-width: max-content;
+    }
+
+    th:first-child {
+      position: sticky;
+      left: 0;
+      background: var(--panel);
+      box-shadow: -1rem 0 var(--panel);
+    }
+
+    .notes {
+      position: absolute;
+      left: 0;
+      clip-path: inset(50%);
+    }
   }
 </style>

@@ -27,6 +27,9 @@
   const title = $derived(learn.lesson?.title || learn.item?.title || decodeName(learn.name));
   const mistake = $derived(learn.player?.mistake ?? learn.lesson?.mistakes[0] ?? null);
 
+  /** A slide with a title, or one before the lesson has a cluster. */
+  const hasWholePage = $derived(step?.isSlide && (step.text.startsWith("#") || !learn.lesson!.steps.some(({ scene }, at) => scene && at <= learn.player!.stepIndex)));
+
   const answers = $derived(original?.question ? answerOrder(original.question) : []);
   const { classVote } = $derived(learn);
   const follows = $derived(classVote?.follows === true);
@@ -57,21 +60,23 @@
     if (hadFocus) card?.parentElement?.querySelector<HTMLElement>("footer .primary")?.focus({ preventScroll: true });
   }
 
-  let hasActed = false;
+  /** A link can open any step, so who has written a stranger's lesson stays in view until the reader does something. */
+  let hasActed = $state(false);
   let card: HTMLElement | undefined = $state();
+  /** The bar of homework loads later than the text below it. */
+  let barHeight = $state(0);
   // "Next" cannot keep the focus while a question waits for its answer.
   $effect(() => {
     if (waitsForAnswer && document.activeElement === document.body) takeFocus(card?.querySelector<HTMLElement>("[aria-pressed]"), { preventScroll: true });
   });
   // A new step is read from its beginning.
   $effect(() => {
-    void original;
+    void [original, barHeight];
     untrack(() => {
       // If the card is too small for everything, the title that the reader already knows goes first.
-      // A link can open any step, so who has written a stranger's lesson is in view until the reader does something.
-      const showsOrigin = learn.isFromStranger && !hasActed;
-      const text = !showsOrigin && (learn.player?.stepIndex || original?.task) ? card?.querySelector<HTMLElement>(".text") : null;
-      card?.scrollTo({ top: text && card.clientHeight < 400 ? text.offsetTop - 8 : 0 });
+      const text = learn.player?.stepIndex || original?.task ? card?.querySelector<HTMLElement>(".text") : null;
+      const covered = card?.querySelector<HTMLElement>(".origin.stays")?.offsetHeight ?? 0;
+      card?.scrollTo({ top: text && card.clientHeight < 400 ? text.offsetTop - 4 - covered : 0 });
     });
   });
   // All answers stay in view while votes make them grow, or the card shrinks.
@@ -87,18 +92,20 @@
 
 <svelte:window onclickcapture={() => (hasActed = true)} onkeydowncapture={() => (hasActed = true)} />
 
-<div class={["card step-card", { "titled-slide": step?.isSlide && step.text.startsWith("#") }]}>
+<div class={["card step-card", { "whole-page": hasWholePage }]}>
   <div class="content" bind:this={card}>
     <nav>
       <button class="as-link" type="button" onclick={() => void learn.open()}>{t("All lessons")}</button>
       {#if number > 0}<span class="muted">{t("Lesson {number} of {total}", { number, total: learn.numbered.length })}</span>{:else if learn.course.includes(learn.item!)}<span class="muted">{t("Challenge")}</span>{/if}
       {#if learn.player && !follows}<button class="as-link" type="button" disabled={learn.starting} title={t("Continue with this cluster in the playground")} onclick={tryThings}>{t("Let me try things")}</button>{/if}
     </nav>
-    {#if learn.isFromStranger}<p class="note origin">{t("This lesson comes from a link. Its sender wrote it, not raftplay.")}</p>{/if}
+    {#if learn.isFromStranger}<p class={["note origin", { stays: !hasActed }]}>{t("This lesson comes from a link. Its sender wrote it, not raftplay.")}</p>{/if}
     <h2><LessonText text={title} inline /></h2>
-    <LazyComponent onlyWhenWanted wanted={isHomework} load={() => import("./HomeworkBar.svelte")}>
-      {#snippet children(HomeworkBar)}{#if learn.answers}<HomeworkBar answers={learn.answers} />{/if}{/snippet}
-    </LazyComponent>
+    <div bind:offsetHeight={barHeight}>
+      <LazyComponent onlyWhenWanted wanted={isHomework} load={() => import("./HomeworkBar.svelte")}>
+        {#snippet children(HomeworkBar)}{#if learn.answers}<HomeworkBar answers={learn.answers} />{/if}{/snippet}
+      </LazyComponent>
+    </div>
     {#if !learn.player || !step}
       {#if learn.error}<p class="mistake" role="alert">{learn.error}</p>{:else}<p class="muted">{t("The cluster is starting…")}</p>{/if}
     {:else}
@@ -256,6 +263,13 @@
     border-left: 3px solid var(--leader);
   }
 
+  .stays {
+    position: sticky;
+    top: 0;
+    z-index: 1;
+    background: var(--panel);
+  }
+
   .advice {
     margin-top: 0.5rem;
   }
@@ -337,6 +351,7 @@
 
     .content {
       padding: 0 0.9rem 0.3rem;
+      scroll-padding-bottom: 3.6rem;
     }
 
     nav {

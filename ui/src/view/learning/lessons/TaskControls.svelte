@@ -50,7 +50,7 @@
   });
 </script>
 
-<section class="task" aria-label={t("Task")} bind:this={section}>
+<section class={["task", { homework: isHomework }]} aria-label={t("Task")} bind:this={section}>
   {#if !isOver}
     {#each task.hints.slice(0, hints) as hint, at (at)}<p class="hint"><LessonText text={hint} linked /></p>{/each}
     <LazyComponent onlyWhenWanted wanted={isHomework} load={() => import("./TaskRules.svelte")} />
@@ -178,6 +178,19 @@
     .commands {
       gap: 0.3rem;
       font-size: 0.95rem;
+    }
+
+    /* Homework has no buttons for commands, so its few stay in view while the text scrolls. */
+    .homework {
+      display: contents;
+
+      .commands {
+        position: sticky;
+        bottom: -0.3rem;
+        z-index: 1;
+        padding-block: 0.2rem;
+        background: var(--panel);
+      }
     }
   }
 </style>
