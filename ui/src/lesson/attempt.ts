@@ -45,10 +45,15 @@ export function readAttempt(written: Partial<WrittenAttempt>): Attempt | null {
   return run?.config && start ? { run, start } : null;
 }
 
-/** The earlier steps in which what the reader does stays for a step. Any scene undoes it, and so does the next step's script. */
-export function stepsThatLeadTo({ steps }: Lesson, stepIndex: number): Step[] {
-  const lastScene = steps.findLastIndex(({ scene }, at) => scene !== null && at <= stepIndex);
-  return steps.filter(({ task, typed }, at) => at >= lastScene && at < stepIndex && (task || typed) && steps[at + 1].script.length === 0);
+/** The earlier steps in which what the reader does stays for a step. A scene undoes it, and so do the next step's script and going back. */
+export function stepsThatLeadTo(lesson: Lesson, stepIndex: number): Step[] {
+  const { scene, script } = lesson.steps[stepIndex];
+  const back = script.findLast((line) => line.kind === "back");
+  if (back && back.step >= 1 && back.step <= stepIndex) return stepsThatLeadTo(lesson, back.step - 1);
+  if (scene || stepIndex === 0) return [];
+  const before = lesson.steps[stepIndex - 1];
+  const earlier = stepsThatLeadTo(lesson, stepIndex - 1);
+  return (before.task || before.typed) && script.length === 0 ? [...earlier, before] : earlier;
 }
 
 export function positionOf({ steps, nowMicros, actionsDone }: RunPosition): RunPosition {

@@ -45,7 +45,12 @@ interface Position extends Instant {
   readonly cluster: number;
   /** See LessonRuns.otherRun. */
   readonly otherRun: Run | undefined;
+  /** The one from which the cluster has come here. After `back to step`, that is not the end of the previous step. */
+  readonly before: Position | undefined;
 }
+
+const leadsTo = (earlier: Position, later: Position | undefined): boolean =>
+  later !== undefined && (later === earlier || leadsTo(earlier, later.before));
 
 interface Player {
   /** Changes whenever another step begins. What was begun before then has no more effect. */
@@ -69,6 +74,8 @@ export class LessonRuns {
   readonly #player: Player;
   /** See Position.cluster. */
   #shown = 0;
+  /** The last position that the cluster has been at; undefined if it is new. */
+  #latest: Position | undefined;
   /** The clusters that repeat what has happened in another one, each with a position in that one. */
   readonly #repeated = new Map<number, { readonly from: Position; readonly config: Config; readonly without: readonly string[] }>();
 
@@ -102,7 +109,7 @@ export class LessonRuns {
       config = withLogs;
     }
     this.#shown = step + 1;
-    this.otherRun = undefined;
+    this.otherRun = this.#latest = undefined;
     const run = from ? repeatRun(from.run, config, repeats.without, begin!.run) : create(RunSchema, { config });
     await player.send({ case: "reset", value: { run, restorePosition: from !== null } }, scene.settings[0]?.line);
     if (repeats && from) this.#repeated.set(this.#shown, { from, config, without: repeats.without });
@@ -115,13 +122,9 @@ export class LessonRuns {
     const { status } = this.#cluster.state;
     const run = await this.#cluster.send({ case: "exportRun", value: {} });
     if (turn !== this.#player.turn() || !status || run?.result.case !== "run") return false;
-    this.ends[step] = {
-      run: run.result.value,
-      seq: status.seq,
-      nowMicros: status.nowMicros,
-      cluster: this.#shown,
-      otherRun: this.otherRun,
-    };
+    const { seq, nowMicros } = status;
+    const end = { run: run.result.value, seq, nowMicros, cluster: this.#shown, otherRun: this.otherRun, before: this.#latest };
+    this.#latest = this.ends[step] = end;
     return true;
   }
 
@@ -151,13 +154,14 @@ export class LessonRuns {
   async restore(step: number): Promise<void> {
     const to = this.ends[step] as Position | undefined;
     if (!to) return;
-    const isSameCluster = to.cluster === this.#shown;
+    const isOnBranch = leadsTo(to, this.#latest);
+    this.#latest = to;
     const { readerActed } = this;
-    if (isSameCluster && !readerActed && this.#standsAt(to)) return;
+    if (isOnBranch && !readerActed && this.#standsAt(to)) return;
     const hasOtherChanged = this.otherRun !== to.otherRun;
     this.otherRun = to.otherRun;
     // A scene that repeats another one can have actions that are still to come, and a seek would drop them.
-    const canSeek = isSameCluster && to.run.actionsDone === to.run.actions.length;
+    const canSeek = isOnBranch && to.run.actionsDone === to.run.actions.length;
     if (canSeek) await this.#seek(to, readerActed ? Future.BRANCH : Future.DISCARD);
     else {
       await this.#player.send({ case: "reset", value: { run: to.run, restorePosition: true } });
@@ -190,7 +194,8 @@ export class LessonRuns {
     const isRestored = hasStart && (await resetTo(run));
     if (!isRestored) await resetTo(ofLesson.run);
     if (!isRestored || !isCurrent()) return false;
-    if (hasOwnStart) this.ends[step] = { ...ofLesson, run: atStart, seq, nowMicros, otherRun: otherAtStart };
+    if (hasOwnStart)
+      this.#latest = this.ends[step] = { ...ofLesson, run: atStart, seq, nowMicros, otherRun: otherAtStart, before: ofLesson };
     this.otherRun = other;
     return true;
   }

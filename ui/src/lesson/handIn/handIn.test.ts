@@ -4,7 +4,7 @@ import { beforeAll, expect, test, vi } from "vitest";
 import { WasmCluster } from "../../../tools/lessons/wasmCluster";
 import { RunSchema } from "../../pb/sessionpb/v1/run_pb";
 import { StepUnit } from "../../pb/sessionpb/v1/session_pb";
-import type { Attempt } from "../attempt";
+import { stepsThatLeadTo, type Attempt } from "../attempt";
 import { packText } from "../lessonLink";
 import { LessonPlayer } from "../lessonPlayer";
 import type { LessonCluster } from "../lessonRuns";
@@ -266,6 +266,44 @@ test("commands that claim to have come before the task are judged by its rules, 
     commands: [{ isBeforeTask: true }],
   });
   expect((await judge(after("only crash"), { run, start }, 2)).flaw).toContain("rules of the earlier tasks");
+});
+
+test.each([
+  [[""], true],
+  [["", ""], true],
+  [["", "1 s"], true],
+  [["1 s"], false],
+  [["back to step 2"], false],
+  [["", "back to step 2"], false],
+  [["", "back to step 3"], true],
+  [["", "back to step 1", ""], false],
+  [["", "back to step 1", "back to step 3"], true],
+])("after a task and steps with the lines %j, the judge knows whether a reader's commands stay", async (scripts, stays) => {
+  const later = scripts.map((lines, at) => `\n---\n\nWords.\n\n${block(at === scripts.length - 1 ? `${lines}\n${twoLeaders}` : lines)}`);
+  const player = await begin(lessonWith("check S2 is down") + later.join(""), 1);
+  const [action] = player.parse("crash S2").actions;
+  await player.act(action, () => cluster.send({ case: "act", value: { action } }));
+  while (!player.atEnd) await player.next();
+  expect(player.taskStart!.actionsDone > 0).toBe(stays);
+  expect(stepsThatLeadTo(player.lesson, player.stepIndex).length > 0).toBe(stays);
+});
+
+test("a step that a later one has gone back behind is shown as it was", async () => {
+  const steps = ["crash S2\n1 s", "back to step 1\ncrash S3\n2 s", "back to step 2"].map((lines) => `\n---\n\nWords.\n\n${block(lines)}`);
+  const player = await begin(lessonWith("").split("---")[0] + steps.join(""), 2);
+  const crashed = async (): Promise<unknown> => {
+    const reply = await cluster.send({ case: "exportRun", value: {} });
+    const { actions, actionsDone } = reply!.result.value as Attempt["run"];
+    return actions.slice(0, actionsDone).map(({ action }) => action.value);
+  };
+  expect(await crashed()).toMatchObject([{ storeId: 3n }]);
+  await player.back();
+  expect(await crashed()).toMatchObject([{ storeId: 2n }]);
+  await player.goTo(3);
+  expect(await crashed()).toMatchObject([{ storeId: 2n }]);
+  await player.back();
+  expect(await crashed()).toMatchObject([{ storeId: 3n }]);
+  expect(player.mistakes).toEqual([]);
 });
 
 test.each([0, 1])("a task does not begin with what the reader has tried before it, with %i steps of words in between", async (count) => {
