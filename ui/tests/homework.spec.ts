@@ -206,3 +206,35 @@ test("words before the first scene have no stage beside them, and the editor sho
   await playground.button("Edit the lesson").click();
   await expect(page.getByRole("group").filter({ hasText: "Preview" }).getByText("votes", { exact: true })).toBeVisible();
 });
+
+test("a student's answers outlast a corrected version, and the changed ones ask to be checked", async ({ page, playground }) => {
+  await page.goto(`./${lessonLink(fixtures.given)}/2`);
+  for (const name of ["Followers", "Candidates"]) await card(page).getByRole("button", { name }).click();
+  await page.goto(`./${lessonLink(fixtures.given)}/3`);
+  await page.getByLabel("Why is a majority enough?").fill("They overlap.");
+  await playground.button("Hand in…").click();
+  await expect(page.getByRole("listitem").filter({ hasText: /\? +answered/ })).toHaveCount(2);
+
+  const correct = (text: string): string => text.replace("] Candidates", "] Every candidate").replace("enough?", "sufficient?");
+  await page.goto(`./${lessonLink(correct(fixtures.given))}/3`);
+  await expect(page.getByLabel("Why is a majority sufficient?")).toHaveValue("They overlap.");
+  await expect(card(page)).toContainText("This question has changed since you answered it.");
+  await card(page).getByRole("button", { name: "Back" }).click();
+  await expect(card(page)).toContainText("You had chosen:");
+  await playground.button("Hand in…").click();
+  await expect(page.getByText("changed, check it")).toHaveCount(2);
+  await page.getByLabel("Your name").fill("Fay");
+  const handIn = await saved(page, "Save as a file");
+  await page.keyboard.press("Escape");
+
+  await drop(page, [{ name: "week 3.md", text: correct(fixtures.homework).replace("overlap. SECRET", "overlap:\n\n- in one store") }]);
+  await expect(card(page)).toContainText("S1 leads.");
+  await drop(page, [handIn]);
+  await expect(rowOf(page, "Fay").getByRole("cell")).toHaveText(["–", "?", "?", "–", "–", "–", "0 + ?", "", "Remove"]);
+  await rowOf(page, "Fay")
+    .getByRole("button", { name: /^Question 3/ })
+    .click();
+  await expect(page.getByRole("main")).toContainText(/For teachers: Any two overlap:\s*in one store/);
+  await page.keyboard.press("Enter");
+  await expect(page.getByRole("link", { name: "Back to the table" }).last()).toBeFocused();
+});

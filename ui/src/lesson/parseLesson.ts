@@ -56,12 +56,15 @@ class Parser {
     let logs: Scene["logs"];
     let solution: readonly ScriptLine[] = [];
     let question: MarkdownLine | null = null;
-    const has = (name: string): boolean => blocks.some((b) => b.kind === "code" && b.lines.some((l) => directiveOf(l.text).name === name));
-    const isFreeText = has("free text");
-    // Of several headings, the last one before the answers is the question. Without answers, it needs a question mark.
+    const findLine = (name: string): number => blocks.findIndex((b) => b.kind === "code" && b.lines.some((l) => directiveOf(l.text).name === name));
+    const isFreeText = findLine("free text") >= 0;
+    // Of several headings, the last one before the answers or `free text` is the question. Without either, it needs a question mark.
     const firstAnswer = blocks.findIndex(({ kind }) => kind === "answer");
-    const lastHeading = blocks.findLastIndex((b, at) => b.kind === "heading" && (firstAnswer < 0 || at < firstAnswer));
-    const isAsked = firstAnswer >= 0 || isFreeText || /[?？]$/.test(blocks[lastHeading]?.text ?? "");
+    const headings = [...blocks.keys()].filter((at) => blocks[at].kind === "heading");
+    const askedAt = headings.findLast((at) => at < (isFreeText ? findLine("free text") : firstAnswer)) ?? headings.at(-1) ?? -1;
+    const hasMark = (at: number): boolean => /[?？]$/.test(blocks[at]?.text ?? "");
+    const isAsked = firstAnswer >= 0 || isFreeText || hasMark(askedAt);
+    const isTitle = (at: number): boolean => !isAsked || at < askedAt || (isFreeText && at > askedAt && !hasMark(at));
     for (const [at, block] of blocks.entries()) {
       const note = block.kind === "text" ? parseNote(block.text) : null;
       const isAmongAnswers = block.kind === "text" && [blocks[at - 1], blocks[at + 1]].some((b) => b?.kind === "answer" && b.marker === block.marker);
@@ -69,7 +72,7 @@ class Parser {
       else if (isAmongAnswers && question) this.report(block.line, t("Begin each answer with - [ ], and the right one with - [x]"));
       else if (block.kind === "text") text.push(block.text);
       else if (block.kind === "quote") hints.push(block.text);
-      else if (block.kind === "heading" && block.level === 2 && (!isAsked || at < lastHeading)) text.push(`## ${block.text}`);
+      else if (block.kind === "heading" && block.level === 2 && isTitle(at)) text.push(`## ${block.text}`);
       else if (block.kind === "heading" && block.level === 2) {
         if (question) this.report(block.line, t("A step can have one question: begin a new step with --- above this one"));
         question = block;
@@ -122,7 +125,7 @@ class Parser {
     this.#hasCluster ||= scene !== null;
     const isSlide = isStill && (!this.#hasCluster || slideBlock.test(words) || !(question || namesPicture.test(words)));
     const prompt = isFreeText ? asked : null;
-    const choice = asked && !isFreeText ? { ...asked, answers, ...(has("choose several") && { allowsSeveral: true }) } : null;
+    const choice = asked && !isFreeText ? { ...asked, answers, ...(findLine("choose several") >= 0 && { allowsSeveral: true }) } : null;
     return { line, text: words, notes, scene, ...directives, question: choice, prompt, task, isSlide };
   }
 

@@ -167,7 +167,7 @@ export async function handInOf(text: string, student: Student): Promise<string> 
   const { name, answers = [], scripts = [], madeMillis = 1_800_000_000_000, extraSteps = 0n } = student;
   const lesson = parseLesson(text);
   const exercises = exercisesOf(lesson);
-  const questions = exercises.filter(({ kind }) => kind !== "task").map(({ key }, at) => ({ key, texts: answers[at] ?? [] }));
+  const questions = exercises.flatMap(({ kind, key, number }) => (kind === "task" ? [] : { key, kind, texts: answers[number - 1] ?? [] }));
   const tasks = [];
   for (const { key, step, number } of exercises.filter(({ kind }) => kind === "task")) {
     const attempts = [];

@@ -72,8 +72,26 @@ test("the teacher can correct the lesson after it was given out", async () => {
   expect((await grade({ "ada.txt": link }, corrected)).table[0].points).toEqual([null, 2, null, 5, 1, 0.5]);
 });
 
+const freeText = (question: string): string => `\n---\n\n## ${question}\n\n~~~\nfree text\n~~~\n`;
+
+test("the teacher's points follow a question that is reworded, also if others are added or moved", async () => {
+  const before = await grade({ "ada.txt": link });
+  const pointsAfter = async (corrected: string): Promise<unknown> => {
+    const { key, rows, findings } = await grade({ "ada.txt": link }, corrected);
+    findings.marks.set(before.rows[0].cells[2].id, 1.5);
+    return gradesOf(key, rows[0], findings).map(({ points }) => points);
+  };
+  expect(await pointsAfter(homework.replace("enough?", "sufficient?") + freeText("New?"))).toEqual([1, 2, 1.5, 4, 1, 0.5, 0]);
+  const steps = homework
+    .replace("Who may vote?", "Which roles take part?")
+    .replace("Why is a majority enough?", "Explain quorums?")
+    .split("\n---\n");
+  const swapped = steps.with(2, steps[3]).with(3, steps[2]);
+  expect(await pointsAfter(swapped.join("\n---\n"))).toEqual([1, 1.5, 2, 4, 1, 0.5]);
+});
+
 test("answers wait for the teacher if their question cannot be found, or is now worth less than their points", async () => {
-  const added = homework.replace("Why is a majority enough?", "Why does a majority do?") + "\n---\n\n## New?\n\n- [x] They overlap.\n";
+  const added = homework.replace("Why is a majority enough?", "What makes three of five do?") + freeText("New?");
   const { rows, table } = await grade({ "ada.txt": link }, added);
   expect(table[0].points).toEqual([1, 2, null, 4, 1, 0.5, null]);
   expect(rows[0].cells[2].texts).toEqual(["Why is a majority enough? → They overlap."]);

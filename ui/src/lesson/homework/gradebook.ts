@@ -7,10 +7,12 @@ import { stepsThatLeadTo, writeRun, type Attempt } from "../attempt";
 import { decodeSolution, type SingleSolution } from "../handIn/solutionLink";
 import { taskKey } from "../handIn/taskFingerprint";
 import type { Lesson } from "../lesson";
+import { splitMarkdown, splitSteps, type StepBlocks } from "../markdown";
 import { parseLesson } from "../parseLesson";
 import { exercisesOf, titleOf, type Exercise } from "./exercises";
 import type { Received } from "./findHandIns";
-import { decodeHomework, type GivenAnswer, type GivenTask, type HomeworkHandIn } from "./homeworkLink";
+import { decodeHomework, type HomeworkHandIn } from "./homeworkLink";
+import { matchExercises } from "./matchExercises";
 import { studentVersion } from "./studentVersion";
 
 const titleLengthMax = 80;
@@ -21,6 +23,8 @@ export class AnswerKey {
   /** What the students have got, made again. Its tasks judge their attempts. */
   readonly homework: Lesson;
   readonly title: string;
+  /** The words of each step with its notes, in the order in which they are written. */
+  readonly written: readonly string[];
   readonly exercises: readonly Exercise[];
   /** A task can begin where the student has left an earlier one. */
   readonly hasChainedTasks: boolean;
@@ -29,6 +33,8 @@ export class AnswerKey {
     this.lesson = parseLesson(text);
     this.homework = parseLesson(studentVersion(text).text);
     this.title = titleOf(this.lesson);
+    const wordsOf = (step: StepBlocks): string => step.flatMap(({ kind, text }) => (kind === "text" ? text : [])).join("\n\n");
+    this.written = splitSteps(splitMarkdown(text)).steps.map(wordsOf);
     this.exercises = exercisesOf(this.homework);
     this.hasChainedTasks = this.exercises.some(({ kind, step }) => kind === "task" && stepsThatLeadTo(this.homework, step).length > 0);
   }
@@ -75,17 +81,8 @@ function givenAttempt(lesson: Lesson, step: number, attempt: Attempt): GivenAtte
   return { lesson, step, attempt, id, commandsId };
 }
 
-/**
- * Finds what was given for each exercise by its key. If the teacher or the student has changed an exercise since, its place among the others
- * decides, provided that there are still as many.
- */
-function match<Given extends { readonly key: string }>(own: readonly Exercise[], given: readonly Given[]): (Given | undefined)[] {
-  const byKey = new Map(given.map((each) => [each.key, each]));
-  const isFree = (at: number): boolean => given.length === own.length && !own.some(({ key }) => key === given[at].key);
-  return own.map(({ key }, at) => byKey.get(key) ?? (isFree(at) ? given[at] : undefined));
-}
-
 const otherVersion: Wording = () => t("It was made with another version of the lesson. Only yours has judged it.");
+const otherLanguage: Wording = () => t("If you have given this lesson out in another language too, that has its own grading under Learn.");
 const foreign = (title: string): Wording => {
   return () => t("It is for another lesson, “{title}”.", { title: shorten(title, titleLengthMax) });
 };
@@ -95,24 +92,25 @@ function homeworkRow(key: AnswerKey, received: Received, { title, name, madeMill
   const row = { received: [received], name: name.trim() || received.sender, madeMillis };
   const givenKeys = new Set([...questions, ...tasks].map((given) => given.key));
   const known = exercises.filter((exercise) => givenKeys.has(exercise.key)).length;
-  if (title !== key.title && 2 * known <= exercises.length) return { ...row, cells: [], notes: [foreign(title)] };
+  if (title !== key.title && 2 * known <= exercises.length)
+    return { ...row, cells: [], notes: [foreign(title), ...(known > 0 ? [otherLanguage] : [])] };
 
-  const [ownQuestions, ownTasks] = [exercises.filter(({ kind }) => kind !== "task"), exercises.filter(({ kind }) => kind === "task")];
-  const [answers, attempts] = [match(ownQuestions, questions), match(ownTasks, tasks)];
+  const all = [
+    ...questions.map((question) => ({ ...question, attempts: [] })),
+    ...tasks.map((task) => ({ ...task, kind: "task" as const, texts: [] })),
+  ];
+  const matched = matchExercises(exercises, all);
   // What fits no exercise may belong to any that has got nothing.
-  const strayTexts = questions.flatMap((given) => (answers.includes(given) ? [] : given.texts.map((text) => `${given.key} → ${text}`)));
-  const strayAttempts = tasks.flatMap((given) => (attempts.includes(given) ? [] : given.attempts));
-  const cells = exercises.map(({ kind, number, step, key: ownKey }): Cell => {
-    const found = (kind === "task" ? attempts : answers)[number - 1];
-    const given: Partial<GivenAnswer & GivenTask> = found ?? {
-      key: ownKey,
-      ...(kind === "task" ? { attempts: strayAttempts } : { texts: strayTexts }),
-    };
+  const stray = all.filter((given) => !matched.includes(given));
+  const strayTexts = stray.flatMap((given) => given.texts.map((text) => `${given.key} → ${text}`));
+  const strayAttempts = stray.flatMap((given) => given.attempts);
+  const cells = exercises.map(({ kind, step, key: ownKey }, at): Cell => {
+    const given = matched[at] ?? { key: ownKey, texts: kind === "task" ? [] : strayTexts, attempts: kind === "task" ? strayAttempts : [] };
     return {
       id: `${received.id} ${given.key}`,
-      isGuessed: !found,
-      texts: given.texts?.filter((text) => text.trim()) ?? [],
-      attempts: given.attempts?.map((attempt) => givenAttempt(key.homework, step, attempt)) ?? [],
+      isGuessed: !matched[at],
+      texts: given.texts.filter((text) => text.trim()),
+      attempts: given.attempts.map((attempt) => givenAttempt(key.homework, step, attempt)),
     };
   });
   return { ...row, cells, notes: known === exercises.length && known === givenKeys.size ? [] : [otherVersion] };

@@ -13,6 +13,7 @@ const exercisesMax = 2000;
 export interface GivenAnswer {
   /** That of the exercise, as the student had it. */
   readonly key: string;
+  readonly kind: "choice" | "text";
   /** The text that the student has written, or that of each chosen answer. */
   readonly texts: readonly string[];
 }
@@ -56,8 +57,9 @@ export async function decodeHomework(link: string): Promise<HomeworkHandIn> {
       title: text(title),
       name: text(name, nameLengthMax),
       madeMillis: new Date(madeMillis).getTime() || 0,
-      questions: list(questions, exercisesMax).map(({ key, texts }) => ({
+      questions: list(questions, exercisesMax).map(({ key, kind, texts }) => ({
         key: text(key),
+        kind: kind === "text" ? kind : "choice",
         texts: list(texts, exercisesMax).map((each) => text(each, answerLengthMax)),
       })),
       tasks: list(tasks, exercisesMax).map(({ key, attempts }) => ({

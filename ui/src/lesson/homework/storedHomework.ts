@@ -7,6 +7,8 @@ import type { Received } from "./findHandIns";
 export interface Answer {
   readonly texts: readonly string[];
   readonly millis: number;
+  /** It was given when its question had other words. */
+  readonly isCarriedOver?: boolean;
 }
 
 /** The answers to the lessons with one title, so they outlast a corrected version. */

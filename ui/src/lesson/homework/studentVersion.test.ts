@@ -51,12 +51,30 @@ test.each([
   "**For teachers:** They overlap:\n\n- SECRET\n\nSECRET\n\n| a |\n|---|\n| SECRET |",
   "**Answer:**\n\nSECRET",
   "**Rubric:** SECRET",
+  "For teachers: SECRET",
+  "*For teachers:* SECRET",
+  "_Note to the teacher_: SECRET",
+  "Solution: SECRET",
+  "教师备注：SECRET",
+  "**For teachers:** See below.\n\n### Points\n\nSECRET",
+  "## Solution\n\nSECRET",
+  "**For teachers:** See below.\n\n## Points\n\nSECRET",
   "### Model answer\n\nSECRET",
   "<details><summary>Solution</summary>\n\nSECRET\n\n</details>",
 ])("all of the model answer %j is left out", (answer) => {
   const { text } = studentVersion(`${homework}\n---\n\nThink.\n\n## Why?\n\n~~~\nfree text\n~~~\n\n${answer}\n`);
   expect(text).not.toContain("SECRET");
   expect(parseLesson(text).steps[6]).toMatchObject({ text: "Think.", prompt: { text: "Why?" } });
+});
+
+test("feedback without indentation, and a heading after a note for teachers, are left out", () => {
+  const question = "Think.\n\n## Who?\n\n- [x] I\nSECRET\n- [ ] You\nSECRET\n\nYour teacher says: think twice.";
+  const { text } = studentVersion(`${homework}\n---\n\n${question}\n\n---\n\nEnd.\n\n**For teachers:** Look.\n\n## Points\n\nSECRET\n`);
+  expect(text).not.toContain("SECRET");
+  expect(parseLesson(text).steps[6]).toMatchObject({
+    text: "Think.\n\nYour teacher says: think twice.",
+    question: { answers: { length: 2 } },
+  });
 });
 
 const lastSolution = "crash S1\nuntil another store leads\nput city Oslo\nuntil city = Oslo";

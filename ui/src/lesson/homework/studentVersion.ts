@@ -25,21 +25,28 @@ export interface StudentVersion {
 const minuteMicros = 60_000_000;
 const solutionLabel =
   /^((model|sample|right|correct|expected) )?(solution|answer|answer key|explanation|rubric|grading|marking)s?( \d+)?[:：]?$|^(参考|标准)?(答案|解答|解析|评分标准)[:：]?$/i;
+const teachersLabel = /^((notes? )?(for|to) (the )?)?teachers?('?s? notes?)?$|^(教师|老师)(备注)?$/i;
 
 /** Reports whether a block begins something that is only for the teacher: a note, a heading such as "Solution", or folded HTML. */
 function beginsPrivatePart({ kind, text }: MarkdownBlock): boolean {
   if (kind !== "text" && kind !== "heading") return false;
+  const [firstLine] = text.split("\n");
+  // The label of a note may lack its bold type.
+  const beforeColon = /^[#*_\s]*([^:：*_]{1,20})[*_\s]*[:：]/.exec(firstLine)?.[1] ?? "";
   const note = parseNote(text);
-  const label = note?.label ?? text.split("\n")[0].replace(/^[#*_\s]+|[*_\s]+$/g, "");
-  return (note !== null && isForTeachers(note)) || solutionLabel.test(label) || /^<details/i.test(text);
+  const label = note?.label ?? firstLine.replace(/^[#*_\s]+|[*_\s]+$/g, "");
+  const isPlainLabel = (words: string): boolean => solutionLabel.test(words) || teachersLabel.test(words);
+  return (note !== null && isForTeachers(note)) || isPlainLabel(label) || isPlainLabel(beforeColon) || /^<details/i.test(text);
 }
 
-/** A private part goes on to the step's next heading, because a model answer can have several paragraphs, a list or a table. */
-function withoutPrivateParts(blocks: StepBlocks): MarkdownBlock[] {
+/** A private part goes on to the step's question or its end, because a model answer can have several paragraphs, lists and headings. */
+function withoutPrivateParts(blocks: StepBlocks, question: string | undefined): MarkdownBlock[] {
   let isPrivate = false;
-  return blocks.filter((block) => {
-    isPrivate = beginsPrivatePart(block) || (isPrivate && block.kind !== "heading");
-    return !isPrivate || (block.kind !== "text" && block.kind !== "heading");
+  return blocks.filter((block, at) => {
+    // Feedback that lacks its indentation is a text.
+    const isFeedback = block.kind === "text" && blocks[at - 1]?.kind === "answer" && block.line === blocks[at - 1].line + 1;
+    isPrivate = beginsPrivatePart(block) || (isPrivate && !(block.kind === "heading" && block.text === question));
+    return !isFeedback && (!isPrivate || (block.kind !== "text" && block.kind !== "heading"));
   });
 }
 
@@ -108,7 +115,7 @@ function studentStep(blocks: StepBlocks, step: Step, keepsScript: boolean, isFir
   ];
   // Authors tend to list the right answer first.
   const answers = blocks.filter((block) => block.kind === "answer").sort((a, b) => hashText(a.text).localeCompare(hashText(b.text)));
-  const kept = withoutPrivateParts(blocks).flatMap((block): MarkdownBlock[] => {
+  const kept = withoutPrivateParts(blocks, (question ?? prompt)?.text).flatMap((block): MarkdownBlock[] => {
     if (block.kind === "answer") return [{ ...answers.shift()!, right: false, feedback: "" }];
     if (block.kind === "code") return block.info === "scene" || block.info === "logs" ? [block] : [];
     if (block.kind === "quote") return task && !tellsSolution(block.text, task) ? [block] : [];

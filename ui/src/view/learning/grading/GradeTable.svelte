@@ -242,6 +242,10 @@
 
   /* The table scrolls sideways. The names stay, and a row's notes are below its name; see GradeRow. */
   @media (max-width: 860px) {
+    .grading-page {
+      max-height: calc(100dvh - var(--top-bar-height));
+    }
+
     table {
       --columns: 9rem var(--points) 5rem;
       min-width: max-content;

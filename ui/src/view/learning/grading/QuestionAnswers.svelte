@@ -7,13 +7,14 @@
   import { parseBlocks, plainText } from "../../../lesson/richText";
   import { formatRoute } from "../../../model/navigation/route";
   import { printable } from "../../../source/files/walkFiles";
+  import LessonText from "../lessons/LessonText.svelte";
   import { gradingRoute } from "./addHandIns";
   import { shownGrading } from "./grading.svelte";
   import "./grading.css";
   import PointsField from "./PointsField.svelte";
 
   const grading = $derived(shownGrading.grading!);
-  const { exercises, lesson } = $derived(grading.key);
+  const { exercises, lesson, written } = $derived(grading.key);
   const column = $derived((shownGrading.cell - 1) % exercises.length);
   const exercise = $derived(exercises[column]);
   const step = $derived(lesson.steps[exercise.step]);
@@ -26,9 +27,12 @@
     input?.scrollIntoView({ block: "center" });
   });
 
-  /** Enter goes on to the next answer, as in a spreadsheet. */
-  function onkeydown({ key, target }: KeyboardEvent): void {
-    if (key === "Enter") (target as Element).closest("li")?.nextElementSibling?.querySelector("input")?.focus();
+  /** Enter goes on to the next answer, as in a spreadsheet, and after the last one to the way back. */
+  function onkeydown(event: KeyboardEvent): void {
+    if (event.key !== "Enter") return;
+    event.preventDefault();
+    const next = (event.target as Element).closest("li")?.nextElementSibling?.querySelector("input");
+    (next ?? (list.nextElementSibling as HTMLElement)).focus();
   }
 </script>
 
@@ -40,8 +44,7 @@
   {#each step.question?.answers.filter(({ right }) => right) ?? [] as answer (answer)}
     <p><b>{t("Right:")}</b> {asText(answer.text)}</p>
   {/each}
-  {#if step.text}<p class="muted">{asText(step.text)}</p>{/if}
-  {#each step.notes as note (note)}<p class="muted"><b>{note.label}</b> {asText(note.text)}</p>{/each}
+  {#if written[exercise.step]}<p class="muted"><LessonText text={written[exercise.step]} /></p>{/if}
   <!-- svelte-ignore a11y_no_noninteractive_element_interactions (the keys are those of its fields) -->
   <ul bind:this={list} aria-label={t("Answers")} {onkeydown}>
     {#each grading.rows as row, at (row)}

@@ -4,7 +4,9 @@
   import { t, tn } from "../../../i18n";
   import { exerciseName, type Exercise } from "../../../lesson/homework/exercises";
   import { attemptsMax, encodeHomework, nameLengthMax } from "../../../lesson/homework/homeworkLink";
+  import { parseInline, plainText } from "../../../lesson/richText";
   import { shorten } from "../../../model/state/bytes";
+  import { formatSeries } from "../../../model/words/format";
   import { offeredLink } from "../../../source/runs/shareLink";
   import { TooLargeError } from "../../../source/files/readStream";
   import { dialogs } from "../../session/dialogs.svelte";
@@ -39,7 +41,9 @@
     attempts = (learn.player && (await learn.attempts?.ofLesson(learn.player))) ?? null;
   }
 
-  function stateOf({ kind, step }: Exercise): { isDone: boolean; words: string } {
+  function stateOf(exercise: Exercise): { isDone: boolean; words: string } {
+    const { kind, step } = exercise;
+    if (answers.isOutdated(exercise)) return { isDone: false, words: t("changed, check it") };
     if (kind !== "task") {
       const isDone = answers.textsAt(step).some((text) => text.trim());
       return { isDone, words: isDone ? t("answered") : t("not answered") };
@@ -47,13 +51,18 @@
     const isDone = attempts![step].some(({ isSolved }) => isSolved);
     return { isDone, words: isDone ? t("solved") : attempts![step].length > 0 ? t("tried, not solved") : t("not tried") };
   }
-  const missing = $derived(attempts ? answers.exercises.filter((exercise) => !stateOf(exercise).isDone).length : 0);
+  const missing = $derived(
+    attempts ? answers.exercises.filter((exercise) => !stateOf(exercise).isDone && !answers.isOutdated(exercise)).length : 0,
+  );
 
   /** Resolves with "" if it is too large. */
   async function makeHash(name: string, saved: NonNullable<typeof attempts>): Promise<string> {
     const { title, exercises } = answers;
     const solvedFirst = (step: number): SavedAttempt[] => saved[step].toSorted((a, b) => Number(b.isSolved) - Number(a.isSolved));
-    const questions = exercises.filter(({ kind }) => kind !== "task").map(({ key, step }) => ({ key, texts: answers.textsAt(step) }));
+    // A chosen answer that this version lacks stays, so that the teacher decides about it.
+    const questions = exercises.flatMap(({ kind, key }) =>
+      kind === "task" ? [] : { key, kind, texts: answers.textsOf(key).filter(Boolean) },
+    );
     const tasks = exercises.filter(({ kind }) => kind === "task").map(({ key, step }) => ({ key, attempts: solvedFirst(step) }));
     return encodeHomework({ title, name, madeMillis, questions, tasks }).catch((error: unknown) => {
       if (error instanceof TooLargeError) return "";
@@ -91,6 +100,16 @@
   </span>
   <button class="btn" type="button" aria-haspopup="dialog" onclick={() => (dialogs.handIn = true)}>{t("Hand in…")}</button>
 </div>
+{#each here.filter((exercise) => answers.isOutdated(exercise)) as exercise (exercise)}
+  <p class="wait outdated">
+    {t("This question has changed since you answered it. Check your answer.")}
+    {#if exercise.kind === "choice"}
+      {t("You had chosen: {answers}.", {
+        answers: formatSeries(answers.textsOf(exercise.key).map((text) => plainText(parseInline(text)))),
+      })}
+    {/if}
+  </p>
+{/each}
 
 <Dialog bind:open={dialogs.handIn} title={t("Hand in your homework")}>
   {#if attempts}
@@ -151,7 +170,8 @@
     margin-block: -0.3rem 0.5rem;
   }
 
-  .bar :global(+ dialog) {
+  .outdated,
+  .bar :global(~ dialog) {
     font-size: 1rem;
   }
 

@@ -15,7 +15,7 @@
     <LessonText
       inline
       text={joinSentences([
-        t("Type commands, or select a store. `help` lists all commands."),
+        t("Type commands. `help` lists them all."),
         only.length > 0 && t("This task allows only {commands}.", { commands: asCode(only) }),
         without.length > 0 && t("This task has to be solved without {command}.", { command: asCode(without) }),
         commandsMax > 0 && tn(commandsMax, "The task allows only one command.", "The task allows only {count} commands."),

@@ -2,8 +2,10 @@
 import { SvelteMap } from "svelte/reactivity";
 import { hashText } from "../../../lesson/hashText";
 import { exercisesOf, titleOf, type Exercise } from "../../../lesson/homework/exercises";
+import { matchExercises } from "../../../lesson/homework/matchExercises";
 import { listAnswers, type Answer, type Answers } from "../../../lesson/homework/storedHomework";
 import type { Lesson } from "../../../lesson/lesson";
+import { parseLesson } from "../../../lesson/parseLesson";
 import { copyId, Item } from "../../../source/work/work";
 
 const nameKey = "";
@@ -34,11 +36,24 @@ export class KeptAnswers {
   /** Takes over what any tab has saved. */
   async load(): Promise<void> {
     const entries = (await listAnswers()).filter(({ value }) => value.title === this.title);
-    for (const [key, answer] of entries.flatMap(({ value }) => value.answers)) {
-      if (answer.millis > (this.#answers.get(key)?.millis ?? 0)) this.#answers.set(key, answer);
-    }
+    for (const [key, answer] of entries.flatMap(({ value }) => value.answers)) this.#keepLater(key, answer);
+    for (const { value } of entries) if (value.text && this.#text && value.text !== this.#text) this.#carryOver(value.text);
     const item = entries.length > 0 && !this.#item ? await Item.open<Answers>("answers", entries[0].id) : null;
     this.#item ??= item;
+  }
+
+  #keepLater(key: string, answer: Answer): void {
+    if (answer.millis > (this.#answers.get(key)?.millis ?? 0)) this.#answers.set(key, answer);
+  }
+
+  /** Takes over the answers to questions that another version has in other words. Without an exercise in common, it is another homework. */
+  #carryOver(version: string): void {
+    const others = exercisesOf(parseLesson(version));
+    if (!others.some(({ key }) => this.exercises.some((own) => own.key === key))) return;
+    for (const [at, other] of matchExercises(this.exercises, others).entries()) {
+      const answer = other && this.#answers.get(other.key);
+      if (answer) this.#keepLater(this.exercises[at].key, { ...answer, isCarriedOver: true });
+    }
   }
 
   get name(): string {
@@ -59,6 +74,12 @@ export class KeptAnswers {
     const offered = this.#lesson.steps[step]?.question?.answers;
     // An answer that a newer version lacks is no longer chosen.
     return key ? this.textsOf(key).filter((chosen) => offered?.some(({ text }) => text === chosen) ?? chosen !== "") : [];
+  }
+
+  /** Reports whether a question, or an answer that was chosen, has changed since the reader answered it. */
+  isOutdated({ key, step }: Exercise): boolean {
+    const given = this.textsOf(key).filter(Boolean);
+    return given.length > 0 && (this.#answers.get(key)!.isCarriedOver === true || given.length > this.textsAt(step).length);
   }
 
   /** The indexes of the chosen answers. */

@@ -25,7 +25,7 @@ class LessonDeck implements Deck {
     if (!player || learn.classVote?.follows || learn.starting || this.#isOnItsWay) return;
     const { question, task } = player.step;
     if (player.running) return learn.next();
-    if (question && !player.chosen) return player.choose(learn.marked);
+    if (question && !player.chosen && !player.lesson.isHomework) return player.choose(learn.marked);
     this.#shown = task?.solution.length && !player.solved && this.#shown !== task ? task : null;
     const shown = this.#shown ? player.showSolution() : player.atEnd ? learn.next() : player.next();
     this.#moves++;
