@@ -59,9 +59,6 @@ tools.torture := nats nginx ip
 rest/torture: $(raftplay)
 	$(job) 'RAFTPLAY_TORTURE_PROGRAM=$$PWD/$(raftplay) .ci/go-test -short ./server/internal/dev/torture'
 
-rest/lint: $(raftplay)
-	$(computing_job) '.ci/lint'
-
 rest/fuzz: $(raftplay)
 	$(computing_job) '.ci/fuzz'
 
@@ -93,3 +90,7 @@ rest/lessons: $(raftplay) $(lessons) $(pictures)
 # Playwright empties its output folder, so this job has its own.
 alone/browser: $(raftplay)
 	$(job) 'npm --prefix ui run --silent e2e -- --grep @alone --workers 1 --output test-results/alone'
+
+# The type checker gives up if its process for Svelte files needs more than 5 s to start, as it can beside other jobs.
+alone/lint: $(raftplay)
+	$(job) '.ci/lint'
