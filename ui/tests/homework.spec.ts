@@ -238,3 +238,17 @@ test("a student's answers outlast a corrected version, and the changed ones ask 
   await page.keyboard.press("Enter");
   await expect(page.getByRole("link", { name: "Back to the table" }).last()).toBeFocused();
 });
+
+test("a link to a later question takes no answer while the earlier ones pass", async ({ page }) => {
+  await page.addInitScript(() => {
+    const offered = new Set<string>();
+    new MutationObserver(() => {
+      for (const field of document.querySelectorAll(".question :is(button, textarea):enabled")) offered.add(field.tagName);
+      document.documentElement.dataset.offered = [...offered].join();
+    }).observe(document, { subtree: true, childList: true, attributeFilter: ["disabled"] });
+  });
+  await page.goto(`./${lessonLink(fixtures.given)}/3`);
+  await expect(page.getByRole("button", { name: /^S1 on the stage.*leader/ })).toBeVisible();
+  await expect(page.getByLabel("Why is a majority enough?")).toBeEnabled();
+  await expect(page.locator("html")).toHaveAttribute("data-offered", "TEXTAREA");
+});

@@ -20,7 +20,7 @@
     rows="6"
     maxlength={answerLengthMax}
     placeholder={t("Your answer")}
-    disabled={!learn.answers}
+    disabled={!learn.takesAnswers}
     value={written}
     oninput={({ currentTarget }) => learn.answers?.answer(step, [currentTarget.value])}></textarea>
 {/key}

@@ -123,7 +123,7 @@
             chosen={learn.marked}
             {several}
             right={waitsForAnswer ? [] : rightAnswers(step.question)}
-            disabled={(index) => (follows ? !classVote?.open : isHomework ? !learn.answers : learn.starting || (!waitsForAnswer && (several || !learn.marked.includes(index))))}
+            disabled={(index) => (follows ? !classVote?.open : isHomework ? !learn.takesAnswers : learn.starting || (!waitsForAnswer && (several || !learn.marked.includes(index))))}
             results={classVote?.results ?? []}
             voters={classVote?.voters}
             compact={preferences.textSize !== "normal"}

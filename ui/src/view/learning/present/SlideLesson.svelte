@@ -22,7 +22,7 @@
       chosen={learn.marked}
       several={hasSeveralRight(step.question)}
       right={isAnswered ? rightAnswers(step.question) : []}
-      disabled={() => learn.starting || isAnswered}
+      disabled={() => learn.starting || learn.isOnItsWay || isAnswered}
       compact
       results={classVote?.results ?? []}
       voters={classVote?.voters}

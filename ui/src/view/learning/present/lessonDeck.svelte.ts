@@ -10,10 +10,7 @@ class LessonDeck implements Deck {
   /** How many presses are still being carried out. */
   #moves = $state(0);
 
-  /** A link has named a later step, and those before it are still being played. */
-  readonly #isOnItsWay = $derived(learn.player !== undefined && learn.player.stepIndex !== learn.player.target);
-
-  readonly isMoving = $derived(this.#moves > 0 || !learn.player || learn.player.running || learn.starting || this.#isOnItsWay);
+  readonly isMoving = $derived(this.#moves > 0 || !learn.player || learn.player.running || learn.starting || learn.isOnItsWay);
   /** The commands of the solution that is shown; otherwise "". */
   readonly solution = $derived.by(() => {
     const lines = this.#shown && this.#shown === learn.player?.step.task ? this.#shown.solution : [];
@@ -22,7 +19,7 @@ class LessonDeck implements Deck {
 
   async forward(): Promise<void> {
     const { player } = learn;
-    if (!player || learn.classVote?.follows || learn.starting || this.#isOnItsWay) return;
+    if (!player || learn.classVote?.follows || learn.starting || learn.isOnItsWay) return;
     const { question, task } = player.step;
     if (player.running) return learn.next();
     if (question && !player.chosen && !player.lesson.isHomework) return player.choose(learn.marked);
