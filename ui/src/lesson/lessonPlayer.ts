@@ -156,6 +156,11 @@ export class LessonPlayer {
     return Math.max(this.#target, this.stepIndex);
   }
 
+  /** The steps before the target are still being played. */
+  get isOnItsWay(): boolean {
+    return this.stepIndex !== this.target;
+  }
+
   /** Goes to a step, whether or not the reader has finished the current one. */
   async goTo(stepIndex: number): Promise<void> {
     if (stepIndex === this.#target) return;
@@ -254,7 +259,7 @@ export class LessonPlayer {
    */
   admit(...actions: readonly Action[]): Wording | null {
     // What happens on the way to a step is not the reader's, and would be lost there.
-    if (this.stepIndex !== this.target) return () => t("The lesson is still on its way to this step. Try again in a moment.");
+    if (this.isOnItsWay) return () => t("The lesson is still on its way to this step. Try again in a moment.");
     const { task } = this.step;
     if (!task) return null;
     const isBeforeTask = this.taskAttempt !== null && this.#cluster.state.status!.seq < this.#runs.ends[this.stepIndex].seq;

@@ -56,15 +56,15 @@ class Parser {
     let logs: Scene["logs"];
     let solution: readonly ScriptLine[] = [];
     let question: MarkdownLine | null = null;
-    const findLine = (name: string): number => blocks.findIndex((b) => b.kind === "code" && b.lines.some((l) => directiveOf(l.text).name === name));
-    const isFreeText = findLine("free text") >= 0;
+    const blockWith = (name: string): number => blocks.findIndex((b) => b.kind === "code" && b.lines.some((l) => directiveOf(l.text).name === name));
+    const isFreeText = blockWith("free text") >= 0;
     // Of several headings, the last one before the answers or `free text` is the question. Without either, it needs a question mark.
     const firstAnswer = blocks.findIndex(({ kind }) => kind === "answer");
     const headings = [...blocks.keys()].filter((at) => blocks[at].kind === "heading");
-    const askedAt = headings.findLast((at) => at < (isFreeText ? findLine("free text") : firstAnswer)) ?? headings.at(-1) ?? -1;
-    const hasMark = (at: number): boolean => /[?？]$/.test(blocks[at]?.text ?? "");
-    const isAsked = firstAnswer >= 0 || isFreeText || hasMark(askedAt);
-    const isTitle = (at: number): boolean => !isAsked || at < askedAt || (isFreeText && at > askedAt && !hasMark(at));
+    const askedAt = headings.findLast((at) => at < (isFreeText ? blockWith("free text") : firstAnswer)) ?? headings.at(-1) ?? -1;
+    const hasQuestionMark = (at: number): boolean => /[?？]$/.test(blocks[at]?.text ?? "");
+    const isAsked = firstAnswer >= 0 || isFreeText || hasQuestionMark(askedAt);
+    const isTitle = (at: number): boolean => !isAsked || at < askedAt || (isFreeText && at > askedAt && !hasQuestionMark(at));
     for (const [at, block] of blocks.entries()) {
       const note = block.kind === "text" ? parseNote(block.text) : null;
       const isAmongAnswers = block.kind === "text" && [blocks[at - 1], blocks[at + 1]].some((b) => b?.kind === "answer" && b.marker === block.marker);
@@ -125,7 +125,7 @@ class Parser {
     this.#hasCluster ||= scene !== null;
     const isSlide = isStill && (!this.#hasCluster || slideBlock.test(words) || !(question || namesPicture.test(words)));
     const prompt = isFreeText ? asked : null;
-    const choice = asked && !isFreeText ? { ...asked, answers, ...(findLine("choose several") >= 0 && { allowsSeveral: true }) } : null;
+    const choice = asked && !isFreeText ? { ...asked, answers, ...(blockWith("choose several") >= 0 && { allowsSeveral: true }) } : null;
     return { line, text: words, notes, scene, ...directives, question: choice, prompt, task, isSlide };
   }
 

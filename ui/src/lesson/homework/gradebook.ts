@@ -4,6 +4,7 @@ import { groupBy } from "../../model/collections/groupBy";
 import { shorten } from "../../model/state/bytes";
 import { describeProblem } from "../../source/files/fileProblem";
 import { stepsThatLeadTo, writeRun, type Attempt } from "../attempt";
+import type { TaskWithAttempt } from "../handIn/judgeHandIn";
 import { decodeSolution, type SingleSolution } from "../handIn/solutionLink";
 import { taskKey } from "../handIn/taskFingerprint";
 import type { Lesson } from "../lesson";
@@ -41,7 +42,7 @@ export class AnswerKey {
 }
 
 /** An attempt with the task that judges it. */
-export interface GivenAttempt extends Pick<SingleSolution, "lesson" | "step" | "attempt"> {
+export interface GivenAttempt extends TaskWithAttempt {
   /** Equal attempts at one task have the same, and so the same verdict. */
   readonly id: string;
   /** The same, but whenever the attempt ends. */
@@ -69,10 +70,13 @@ export interface Row {
 
 export type Decoded = HomeworkHandIn | SingleSolution | Error | null;
 
-/** Resolves with null for a file without a link. */
-export async function decodeReceived({ link }: Received): Promise<Decoded> {
-  return link ? (link.startsWith("#handin=") ? decodeHomework(link) : decodeSolution(link)).catch((error: Error) => error) : null;
+/** Reads a hand-in for homework, or a single solution. Never rejects. */
+export function decodeLink(link: string): Promise<NonNullable<Decoded>> {
+  return (link.startsWith("#handin=") ? decodeHomework(link) : decodeSolution(link)).catch((error: Error) => error);
 }
+
+/** Resolves with null for a file without a link. */
+export const decodeReceived = async ({ link }: Received): Promise<Decoded> => (link ? decodeLink(link) : null);
 
 function givenAttempt(lesson: Lesson, step: number, attempt: Attempt): GivenAttempt {
   const { run, start } = attempt;

@@ -37,7 +37,7 @@ function matchOfKind<Other extends Named>(own: readonly Named[], others: readonl
   return found;
 }
 
-/** For each own exercise, the other of its kind that has its key, or else most of its words, or else its place among as many. */
+/** For each own exercise, the other of its kind that has its key, or else half of its wording, or else its place among as many. */
 export function matchExercises<Other extends Named>(own: readonly Named[], others: readonly Other[]): (Other | undefined)[] {
   const ofKind = <Each extends Named>(all: readonly Each[], kind: Named["kind"]): Each[] => all.filter((each) => each.kind === kind);
   const kinds = [...new Set(own.map(({ kind }) => kind))];

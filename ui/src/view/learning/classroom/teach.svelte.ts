@@ -83,7 +83,7 @@ class Teaching {
     const question = player?.step.question;
     if (classroom.question?.own || this.#isArriving || (file && sharedFile.isOnItsWay)) return null;
     // After a reload, the step that the class votes on is played again.
-    const isPlayed = player && (player.running || player.stepIndex !== player.target);
+    const isPlayed = player && (player.running || player.isOnItsWay);
     if (isPlayed && questionId(player) === classroom.question?.id) return null;
     const isSeen = !isPrivatePage() && (!file || sharedFile.id !== "");
     if (!isSeen || !question || question.answers.length < 2 || isPlayed) return { id: "", answers: 0 };
@@ -149,7 +149,7 @@ class Teaching {
       const chosen = { question: questionId(player), answers: player.chosen };
       if (JSON.stringify(chosen) !== JSON.stringify(kept)) classroom.note({ chosen });
     } else if (player && kept?.question === questionId(player)) {
-      const hasArrived = !starting && !player.running && player.stepIndex === player.target;
+      const hasArrived = !starting && !player.running && !player.isOnItsWay;
       if (hasArrived) untrack(() => player.choose(kept.answers));
     } else if (kept) classroom.note({ chosen: null });
   }

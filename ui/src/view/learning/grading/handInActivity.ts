@@ -1,7 +1,6 @@
 /** What a student has handed in, as an activity: the student's run, with the task and a verdict beside it. */
 import { t } from "../../../i18n";
-import { decodeSolution } from "../../../lesson/handIn/solutionLink";
-import { decodeHomework } from "../../../lesson/homework/homeworkLink";
+import { decodeLink } from "../../../lesson/homework/gradebook";
 import type { Route } from "../../../model/navigation/route";
 import { Simulation } from "../../../source/simulation/simulation";
 import { StateViewer } from "../../../source/stateViewer";
@@ -32,8 +31,7 @@ export function handInActivity(): Activity {
 
 /** A link that cannot be read is a place too, so that the verdict on an earlier one does not stay. */
 export async function findHandIn(route: Route & { kind: "solution" }): Promise<Place> {
-  const decode = route.link.startsWith("#handin=") ? decodeHomework : decodeSolution;
-  const handIn = await decode(route.link).catch((error: Error) => error);
+  const handIn = await decodeLink(route.link);
   const isSolution = "attempt" in handIn;
   const watching = handInActivity();
   const activity: Activity = {

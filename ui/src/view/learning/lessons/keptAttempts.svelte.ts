@@ -167,9 +167,9 @@ export class KeptAttempts {
       this.hasEnded = false;
       this.#seen = this.openId = "";
     }
-    if (!player.step.task && player.stepIndex === player.target) this.choose("");
+    if (!player.step.task && !player.isOnItsWay) this.choose("");
     // The player only passes this step, or has shown the lesson's solution.
-    if (!taskAttempt || player.stepIndex !== player.target || player.isShown || this.hasEnded) return;
+    if (!taskAttempt || player.isOnItsWay || player.isShown || this.hasEnded) return;
     // An attempt without a command matters too: it may begin with the solution of an earlier task.
     const run = wandered ? this.#simulation?.knownPosition?.run : taskStart;
     if (!run) return;

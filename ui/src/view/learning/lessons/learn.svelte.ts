@@ -121,10 +121,8 @@ class Learn {
   #lacksCluster = $state(false);
   /** The lesson cannot go on: its cluster has not arrived yet, or what the reader has done waits for the core. */
   readonly starting = $derived(this.#lacksCluster || coreStatus.isNeeded);
-  /** A link has named a later step, and those before it are still being played. */
-  readonly isOnItsWay = $derived(this.player?.stepIndex !== this.player?.target);
-  /** An answer that is given now is saved, and for the question that the reader means. */
-  readonly takesAnswers = $derived.by(() => this.answers !== null && !this.starting && !this.isOnItsWay);
+  /** The saved answers have loaded, and the question in view is the one that the reader came for. */
+  readonly takesAnswers = $derived.by(() => this.answers !== null && !this.starting && !this.player?.isOnItsWay);
   /** What went wrong, in a sentence. */
   error = $state("");
   /** The check of a teacher's lesson; null if the open lesson needs none. */

@@ -22,7 +22,7 @@
       chosen={learn.marked}
       several={hasSeveralRight(step.question)}
       right={isAnswered ? rightAnswers(step.question) : []}
-      disabled={() => learn.starting || learn.isOnItsWay || isAnswered}
+      disabled={() => learn.starting || learn.player?.isOnItsWay || isAnswered}
       compact
       results={classVote?.results ?? []}
       voters={classVote?.voters}

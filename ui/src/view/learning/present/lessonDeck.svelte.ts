@@ -10,7 +10,7 @@ class LessonDeck implements Deck {
   /** How many presses are still being carried out. */
   #moves = $state(0);
 
-  readonly isMoving = $derived(this.#moves > 0 || !learn.player || learn.player.running || learn.starting || learn.isOnItsWay);
+  readonly isMoving = $derived(this.#moves > 0 || !learn.player || learn.player.running || learn.starting || learn.player.isOnItsWay);
   /** The commands of the solution that is shown; otherwise "". */
   readonly solution = $derived.by(() => {
     const lines = this.#shown && this.#shown === learn.player?.step.task ? this.#shown.solution : [];
@@ -19,7 +19,7 @@ class LessonDeck implements Deck {
 
   async forward(): Promise<void> {
     const { player } = learn;
-    if (!player || learn.classVote?.follows || learn.starting || learn.isOnItsWay) return;
+    if (!player || learn.classVote?.follows || learn.starting || player.isOnItsWay) return;
     const { question, task } = player.step;
     if (player.running) return learn.next();
     if (question && !player.chosen && !player.lesson.isHomework) return player.choose(learn.marked);
