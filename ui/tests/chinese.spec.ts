@@ -191,6 +191,11 @@ test.describe("in an English browser that keeps the page", () => {
         const kept = await Promise.all((await caches.keys()).map(async (name) => (await caches.open(name)).keys()));
         return [...new Set(kept.flat().flatMap(({ url }) => /[\w-]+\.catalog(-core)?/.exec(url)?.[0] ?? []))].sort();
       });
+    const installedWorker = (): Promise<string | undefined> =>
+      page.evaluate(async () => {
+        const { waiting, active } = await navigator.serviceWorker.ready;
+        return (waiting ?? active)?.scriptURL;
+      });
     await page.goto(`http://127.0.0.1:${server.port}/`);
     await playground.pause();
     await page.evaluate(async () => void (await navigator.serviceWorker.ready));
@@ -199,7 +204,9 @@ test.describe("in an English browser that keeps the page", () => {
     expect(await keptCatalogs()).toEqual([]);
 
     await languageMenu(page).selectOption("zh-CN");
-    await expect.poll(keptCatalogs).toEqual(["zh-CN.catalog", "zh-CN.catalog-core"]);
+    // The catalogues are among the first files that the new service worker stores. It needs the server until it has all of them.
+    await expect.poll(installedWorker).toMatch(/\?lang=zh-CN$/);
+    expect(await keptCatalogs()).toEqual(["zh-CN.catalog", "zh-CN.catalog-core"]);
     await server.stop();
     await page.reload();
     await expect(new TranslatedPage(page, "zh-CN").get("list", "Stores")).toBeVisible();

@@ -27,6 +27,7 @@ export class ConsoleLog {
       writeFileSync(path, this.#lines.map((line) => `${line}\n`).join("") || "The pages have printed nothing.\n");
       await test.attach("console", { path });
     }
-    expect(this.#problems, "the console").toEqual([]);
+    // The summary at the end of a run has only an error's first lines.
+    expect(this.#problems, `the console has "${this.#problems[0]}"`).toEqual([]);
   }
 }
