@@ -106,6 +106,25 @@ test("a student does the homework on two days, and the teacher grades the file",
   expect((await saved(page, "Export as CSV")).text).toMatch(/\r\nZoë <b>,.*Z,1,0,2\.5,4,0,0,7\.5,,Three,,'=Two of them overlap\.\r\n$/);
 });
 
+test("a student continues the homework in another browser, from the file of their work", async ({ page, playground, otherBrowser }) => {
+  await openOwnLesson(page);
+  await playground.button("Share").click();
+  await playground.button("Share as homework").click();
+  const first = new Playground(await otherBrowser());
+  await first.page.goto(await page.getByLabel("Link to the homework").inputValue());
+  await card(first.page).getByRole("button", { name: "Three" }).click();
+  await first.button("Hand in…").click();
+  const work = await saved(first.page, "Save all your work as a file");
+
+  const second = new Playground(await otherBrowser());
+  await second.page.goto("./#learn");
+  await second.page.getByRole("list", { name: "Lessons" }).waitFor();
+  await drop(second.page, [work]);
+  await expect(second.notices).toContainText("1 piece of work was added");
+  await second.button("Homework: Week 3").click();
+  await expect(card(second.page).getByRole("button", { pressed: true })).toHaveText(/Three/);
+});
+
 test("spreadsheets, web pages and a slow hand-in are graded together", async ({ page, playground }) => {
   const { given, handInOf, solutions, zipOf } = fixtures;
   const linkOf = async (name: string, script = solutions[0]): Promise<string> =>

@@ -75,7 +75,7 @@ async function read(files: readonly File[], signal: AbortSignal): Promise<Found 
   // Logs are read as far as possible, so the problem counts only if they are none.
   if (saved.kind === "unknown" && mayBeLog) return openLogs(files, signal, saved.problem === binaryProblem ? null : saved.problem);
   if (saved.kind === "backup") return () => t("{name} is a backup of a cluster's keys, which “raftplay ctl import” reads.", { name });
-  if (saved.kind === "work") return (await import("../playground/restoreWork")).restoreWork(name, saved);
+  if (saved.kind === "work") return (await import("../playground/restoreWork")).restoreWork(name, saved, signal);
   if (saved.kind === "run") return openRun(name, saved, signal);
   try {
     return { clusters: [parseRecording(name, saved)] };

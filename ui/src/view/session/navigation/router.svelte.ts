@@ -58,12 +58,13 @@ class Router {
   hasPlace = $state(false);
   /** Resolves when the place that is loading is there, or was given up. */
   settled: Promise<unknown> = Promise.resolve();
-  #find!: FindPlace;
+  /** For a place that leads on to another one. */
+  find!: FindPlace;
   #loading = new AbortController();
 
   /** home: where an address without a hash leads at first. Resolves when the first place has loaded, or was given up. */
   async start(find: FindPlace, home: Route): Promise<void> {
-    this.#find = find;
+    this.find = find;
     address.onChange(() => {
       const route = withRun(parseRoute(address.hash()));
       const inside = parseInside(address.hash());
@@ -127,7 +128,7 @@ class Router {
     this.#loading.abort();
     const { signal } = (this.#loading = new AbortController());
     this.target = { ...route };
-    const place = await (this.settled = this.#find(route, signal).catch(() => notLoaded));
+    const place = await (this.settled = this.find(route, signal).catch(() => notLoaded));
     if (signal.aborted) return "";
     if (typeof place === "function") {
       if (this.hasPlace) this.stay();
