@@ -9,6 +9,8 @@ import { parseLesson } from "../parseLesson";
 import { exercisesOf } from "./exercises";
 import { studentVersion } from "./studentVersion";
 
+const folder = "public/lessons/en";
+
 test("homework has nothing of the answers and solutions, and is without a mistake", async () => {
   const { text, hintsLeftOut, mistakes } = studentVersion(homework);
   expect(text).not.toMatch(/SECRET|\[x\]|partition|crash|heal|Oslo\n(?!0\.5)/);
@@ -55,6 +57,11 @@ test.each([
   "*For teachers:* SECRET",
   "_Note to the teacher_: SECRET",
   "Solution: SECRET",
+  "**Instructor note:** SECRET",
+  "**For TAs:** SECRET",
+  "Notes for the graders: SECRET",
+  "**Teaching note:** SECRET",
+  "**Marking scheme:** SECRET",
   "教师备注：SECRET",
   "**For teachers:** See below.\n\n### Points\n\nSECRET",
   "## Solution\n\nSECRET",
@@ -65,6 +72,32 @@ test.each([
   const { text } = studentVersion(`${homework}\n---\n\nThink.\n\n## Why?\n\n~~~\nfree text\n~~~\n\n${answer}\n`);
   expect(text).not.toContain("SECRET");
   expect(parseLesson(text).steps[6]).toMatchObject({ text: "Think.", prompt: { text: "Why?" } });
+});
+
+test.each([
+  "Think first.\n**For teachers:** SECRET",
+  "Think first.\nAnswer: SECRET",
+  "Think first\n**Solution:** SECRET",
+  "Think first. **For teachers:** SECRET",
+  "Think first (for lecturers: SECRET).",
+  "- **For teachers:** SECRET",
+  "1. **Answer:** SECRET",
+  "| a | Answer: SECRET |\n|---|---|",
+  "<b>For teachers:</b> SECRET",
+  "先想一想。教师备注：SECRET",
+  "> **For teachers:** SECRET\n\n~~~\ncheck S4 is down\n~~~\n\n~~~solution\ncrash S4\n~~~",
+])("the note in %j is a mistake, because it would be shown", (words) => {
+  const text = `${homework}\n---\n\nMore.\n\n${words}\n`;
+  expect(studentVersion(text).mistakes).toEqual([
+    { line: text.split("\n").indexOf("More.") + 3, sentence: expect.stringContaining("students would see") },
+  ]);
+});
+
+test("ordinary words about teachers and answers are no note, and no built-in lesson has a misplaced one", () => {
+  const words = "Send it to the teacher: she grades it.\nGive your answer: yes or no.\n\n- Your tutor says: think twice.";
+  const builtIn = readdirSync(folder).filter((name) => name.endsWith(".md"));
+  for (const text of [`${homework}\n---\n\n${words}\n`, ...builtIn.map((name) => readFileSync(`${folder}/${name}`, "utf8"))])
+    expect(studentVersion(text).mistakes.filter(({ sentence }) => sentence.includes("note for teachers"))).toEqual([]);
 });
 
 test("feedback without indentation, and a heading after a note for teachers, are left out", () => {
@@ -96,7 +129,6 @@ test.each([`back to step 6\n${lastSolution}\nget city`, "Crash  S1\n3 s\nput cit
   },
 );
 
-const folder = "public/lessons/en";
 test.each(readdirSync(folder).filter((name) => /^(challenge|0[1-6]|lecture-)/.test(name)))(
   "as homework, %s says that its own solutions solve it",
   async (name) => {

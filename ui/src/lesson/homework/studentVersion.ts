@@ -18,25 +18,44 @@ export interface StudentVersion {
   readonly text: string;
   /** How many hints are left out, because they name a command of the solution. */
   readonly hintsLeftOut: number;
-  /** The steps that would still show a solution. */
+  /** The steps and lines that would still show a solution, or a note for teachers. */
   readonly mistakes: readonly Mistake[];
 }
 
 const minuteMicros = 60_000_000;
 const solutionLabel =
-  /^((model|sample|right|correct|expected) )?(solution|answer|answer key|explanation|rubric|grading|marking)s?( \d+)?[:：]?$|^(参考|标准)?(答案|解答|解析|评分标准)[:：]?$/i;
-const teachersLabel = /^((notes? )?(for|to) (the )?)?teachers?('?s? notes?)?$|^(教师|老师)(备注)?$/i;
+  /^((model|sample|right|correct|expected) )?(solution|answer|answer key|explanation|rubric|(grading|marking)( scheme| guide| note)?)s?( \d+)?[:：]?$|^(参考|标准)?(答案|解答|解析|评分标准)[:：]?$/i;
+const teachers = "(teacher|instructor|lecturer|grader|tutor|TA)s?";
+const teachersNote = `(notes? (for|to)|for) (the )?${teachers}|(${teachers}(['’]s?)?|teaching) notes?|(教师|老师|助教)备注`;
+const teachersLabel = new RegExp(`^(${teachersNote}|(to (the )?)?${teachers}|教师|老师|助教)$`, "i");
+const labelInLine = new RegExp(`(?<![a-z])(${teachersNote})[*_\\s]*[:：]`, "i");
+
+const isPrivateLabel = (words: string): boolean => solutionLabel.test(words) || teachersLabel.test(words);
+
+/** The label of a note may lack its bold type. */
+const labelBeforeColon = (line: string): string => /^[#*_\s]*([^:：*_]{1,30}?)[*_\s]*[:：]/.exec(line)?.[1] ?? "";
 
 /** Reports whether a block begins something that is only for the teacher: a note, a heading such as "Solution", or folded HTML. */
 function beginsPrivatePart({ kind, text }: MarkdownBlock): boolean {
   if (kind !== "text" && kind !== "heading") return false;
   const [firstLine] = text.split("\n");
-  // The label of a note may lack its bold type.
-  const beforeColon = /^[#*_\s]*([^:：*_]{1,20})[*_\s]*[:：]/.exec(firstLine)?.[1] ?? "";
   const note = parseNote(text);
   const label = note?.label ?? firstLine.replace(/^[#*_\s]+|[*_\s]+$/g, "");
-  const isPlainLabel = (words: string): boolean => solutionLabel.test(words) || teachersLabel.test(words);
-  return (note !== null && isForTeachers(note)) || isPlainLabel(label) || isPlainLabel(beforeColon) || /^<details/i.test(text);
+  return (note !== null && isForTeachers(note)) || [label, labelBeforeColon(firstLine)].some(isPrivateLabel) || /^<details/i.test(text);
+}
+
+/** The labels that begin no paragraph, as in a list or a hint. Nothing says where such a note ends, so it cannot be left out. */
+function findShownNotes(written: readonly StepBlocks[]): Mistake[] {
+  const beginsWithLabel = (words: string): boolean => isPrivateLabel(labelBeforeColon(words.replace(/^\P{L}+/u, "")));
+  // The lines of a paragraph are joined, so each sentence and each bold part may have begun one.
+  const hasLabel = (line: string): boolean => labelInLine.test(line) || line.split(/[.?!。？！|(]|(?=\*\*\p{L})/u).some(beginsWithLabel);
+  const sentence = t(
+    "This looks like a note for teachers, but students would see it. Reword it, or make it a paragraph of its own that begins with “For teachers:”",
+  );
+  return written.flat().flatMap(({ kind, text, line }) => {
+    const lines = kind === "text" || kind === "quote" ? text.replace(/<\/?\w+>/g, "").split("\n") : [];
+    return lines.flatMap((words, at) => (hasLabel(words) ? { line: line + at, sentence } : []));
+  });
 }
 
 /** A private part goes on to the step's question or its end, because a model answer can have several paragraphs, lists and headings. */
@@ -159,6 +178,6 @@ export function studentVersion(text: string): StudentVersion {
   return {
     text: writeLesson({ ...whole, steps: written }),
     hintsLeftOut: countHints(whole.steps) - countHints(written),
-    mistakes: findShownSolutions(parseLesson(text).steps, written),
+    mistakes: [...findShownSolutions(parseLesson(text).steps, written), ...findShownNotes(written)],
   };
 }
