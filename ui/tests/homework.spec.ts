@@ -106,23 +106,68 @@ test("a student does the homework on two days, and the teacher grades the file",
   expect((await saved(page, "Export as CSV")).text).toMatch(/\r\nZoë <b>,.*Z,1,0,2\.5,4,0,0,7\.5,,Three,,'=Two of them overlap\.\r\n$/);
 });
 
-test("a student continues the homework in another browser, from the file of their work", async ({ page, playground, otherBrowser }) => {
-  await openOwnLesson(page);
-  await playground.button("Share").click();
-  await playground.button("Share as homework").click();
-  const first = new Playground(await otherBrowser());
-  await first.page.goto(await page.getByLabel("Link to the homework").inputValue());
-  await card(first.page).getByRole("button", { name: "Three" }).click();
-  await first.button("Hand in…").click();
-  const work = await saved(first.page, "Save all your work as a file");
+test("a student continues in another browser, and has both answers after bringing the work back", async ({ playground, otherBrowser }) => {
+  const field = ({ page }: Playground): Locator => page.getByLabel("Why is a majority enough?");
+  const answerAndSave = async (student: Playground, words: string): ReturnType<typeof saved> => {
+    await field(student).fill(words);
+    await student.button("Hand in…").click();
+    const work = await saved(student.page, "Save all your work as a file");
+    await student.page.keyboard.press("Escape");
+    return work;
+  };
+  const continueWith = async (student: Playground, work: Awaited<ReturnType<typeof saved>>, notice: string): Promise<void> => {
+    await drop(student.page, [work]);
+    await expect(student.notices).toContainText(notice);
+    await student.button("Homework: Week 3").click();
+    await student.button("Hand in…").click();
+    await student.button("Question 3").click();
+  };
+  const { page } = playground;
+  await page.goto(`./${lessonLink(fixtures.given)}/3`);
+  const first = await answerAndSave(playground, "They overlap.");
 
-  const second = new Playground(await otherBrowser());
-  await second.page.goto("./#learn");
-  await second.page.getByRole("list", { name: "Lessons" }).waitFor();
-  await drop(second.page, [work]);
-  await expect(second.notices).toContainText("1 piece of work was added");
-  await second.button("Homework: Week 3").click();
-  await expect(card(second.page).getByRole("button", { pressed: true })).toHaveText(/Three/);
+  const other = new Playground(await otherBrowser());
+  await other.page.goto("./");
+  await expect(other.page.getByRole("button", { name: /^S1 on the stage/ })).toBeVisible();
+  await continueWith(other, first, "1 piece of work was added");
+  await expect(field(other)).toHaveValue("They overlap.");
+  await continueWith(playground, await answerAndSave(other, "They share a store."), "it now has both");
+  await expect(field(playground)).toHaveValue("They share a store.");
+  await answerAndSave(playground, "Any two meet.");
+  await page.reload();
+  await expect(field(playground)).toHaveValue("Any two meet.");
+  await page.getByText("An earlier answer").click();
+  await expect(card(page).getByText("They overlap.")).toBeVisible();
+});
+
+test("a teacher's points move to another browser, and wait for a click after a correction", async ({ page, playground, otherBrowser }) => {
+  await openOwnLesson(page);
+  await drop(page, [{ name: "a.txt", text: await fixtures.handInOf(fixtures.given, { name: "Ada", answers: [[], [], ["Overlap."]] }) }]);
+  await playground.button("Give points to one answer").click();
+  await page.getByLabel("Points for Ada").fill("2");
+  await page.getByRole("link", { name: "Back to the table" }).first().click();
+  const work = await saved(page, "Save all your work as a file");
+
+  const other = new Playground(await otherBrowser());
+  const cell = (state: string): Locator => other.page.getByRole("button", { name: `Question 3: ${state}` });
+  await openOwnLesson(other.page);
+  await drop(other.page, [work]);
+  await other.button("Grading: Week 3").click();
+  await expect(cell("your points, 2 points")).toBeVisible();
+  await drop(other.page, [work]);
+  await expect(other.notices).toContainText("already has all the work");
+
+  await drop(other.page, [{ name: "week 3.md", text: fixtures.homework.replace("enough?", "sufficient?") }]);
+  await expect(card(other.page)).toContainText("S1 leads.");
+  await other.button("Share").click();
+  await other.button("Grade hand-ins").click();
+  await cell("waits for your points").click();
+  await expect(other.page.getByText("The student was asked: Why is a majority enough?")).toBeVisible();
+  expect(await violations(other.page)).toEqual([]);
+  await other.button("Yes, count the answers as before").click();
+  await expect(other.page.getByLabel("Points for Ada")).toHaveValue("2");
+  await other.page.keyboard.press("Enter");
+  await expect(cell("your points, 2 points")).toBeVisible();
 });
 
 test("spreadsheets, web pages and a slow hand-in are graded together", async ({ page, playground }) => {
@@ -256,6 +301,15 @@ test("a student's answers outlast a corrected version, and the changed ones ask 
   await expect(page.getByRole("main")).toContainText(/For teachers: Any two overlap:\s*in one store/);
   await page.keyboard.press("Enter");
   await expect(page.getByRole("link", { name: "Back to the table" }).last()).toBeFocused();
+});
+
+test("a choice that has become free text asks to be checked", async ({ page }) => {
+  const lesson = (question: string): string => `${fixtures.given}\n---\n\nLast.\n\n## How many?\n\n${question}\n`;
+  await page.goto(`./${lessonLink(lesson("- [ ] Seven\n- [ ] Eight"))}/7`);
+  await card(page).getByRole("button", { name: "Seven" }).click();
+  await page.goto(`./${lessonLink(lesson("~~~\nfree text\n~~~"))}/7`);
+  await expect(page.getByRole("textbox", { name: "How many?" })).toHaveValue("Seven");
+  await expect(card(page)).toContainText("This question has changed since you answered it.");
 });
 
 test("a link to a later question takes no answer while the earlier ones pass", async ({ page }) => {

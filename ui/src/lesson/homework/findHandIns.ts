@@ -1,6 +1,7 @@
 /** Finds the links of hand-ins and solutions in what a teacher has collected, and says where each one comes from. */
 import { msg, type Message } from "../../i18n";
 import { isClutter } from "../../source/files/archiveEntries";
+import { isWorkText } from "../../source/files/savedFile";
 import { hashText } from "../hashText";
 import { unpackText } from "../lessonLink";
 import { readTexts, type FoundText } from "./readTexts";
@@ -87,13 +88,21 @@ async function findInText(found: FoundText, owner: Pick<Received, "sender" | "se
   return links.filter((link) => !isRepeat(link)).map(({ id, sender, senderId, link }) => ({ id, path, sender, senderId, link }));
 }
 
+function searchable(found: FoundText): FoundText {
+  if (!("text" in found)) return found;
+  // A teacher's work has the links of their gradings.
+  if (isWorkText(found.text))
+    return { path: found.path, problem: msg("{file} is saved work, not a hand-in. If it is yours, drop it on the page by itself.") };
+  // Whatever else was dropped may be large.
+  return linkStart.test(found.text) ? found : { ...found, text: "" };
+}
+
 /** onFile is called after each file, also those in a zip file. */
 export async function findHandIns(files: readonly File[], onFile: () => void = () => {}): Promise<Received[]> {
   const texts: FoundText[] = [];
   for (const file of files.filter(({ name }) => !isClutter.test(name))) {
     for await (const found of readTexts(file.name, file)) {
-      // Whatever else was dropped may be large.
-      texts.push("text" in found && !linkStart.test(found.text) ? { ...found, text: "" } : found);
+      texts.push(searchable(found));
       onFile();
     }
   }

@@ -6,7 +6,7 @@ import { packText } from "../lessonLink";
 import { parseLesson } from "../parseLesson";
 import { findHandIns } from "./findHandIns";
 import { AnswerKey, decodeReceived, rowsOf } from "./gradebook";
-import { gradesCsv, gradesOf } from "./grades";
+import { gradesCsv, gradesOf, pointsAsBefore } from "./grades";
 
 const site = "https://raft.example/";
 const ada: Student = {
@@ -69,25 +69,44 @@ test("the teacher can correct the lesson after it was given out", async () => {
     .replace("Who may vote?", "Who votes?")
     .replace("[x] Three", "[x] Three of them")
     .replace("4 points", "5 points");
-  expect((await grade({ "ada.txt": link }, corrected)).table[0].points).toEqual([null, 2, null, 5, 1, 0.5]);
+  expect((await grade({ "ada.txt": link }, corrected)).table[0].points).toEqual([null, null, null, 5, 1, 0.5]);
 });
 
 const freeText = (question: string): string => `\n---\n\n## ${question}\n\n~~~\nfree text\n~~~\n`;
 
-test("the teacher's points follow a question that is reworded, also if others are added or moved", async () => {
+test("answers to a changed question wait for the teacher, who is offered their earlier points wherever the question has moved", async () => {
   const before = await grade({ "ada.txt": link });
   const pointsAfter = async (corrected: string): Promise<unknown> => {
     const { key, rows, findings } = await grade({ "ada.txt": link }, corrected);
     findings.marks.set(before.rows[0].cells[2].id, 1.5);
-    return gradesOf(key, rows[0], findings).map(({ points }) => points);
+    return gradesOf(key, rows[0], findings).map(
+      ({ points }, at) => points ?? `${pointsAsBefore(key, key.exercises[at], rows[0].cells[at], findings)}?`,
+    );
   };
-  expect(await pointsAfter(homework.replace("enough?", "sufficient?") + freeText("New?"))).toEqual([1, 2, 1.5, 4, 1, 0.5, 0]);
+  expect(await pointsAfter(homework + freeText("New?"))).toEqual([1, 2, 1.5, 4, 1, 0.5, 0]);
+  expect(await pointsAfter(homework.replace("enough?", "sufficient?") + freeText("New?"))).toEqual([1, 2, "1.5?", 4, 1, 0.5, 0]);
+  expect(await pointsAfter(homework.replace("Why is a majority enough?", "What is in a snapshot?"))).toEqual([1, 2, "1.5?", 4, 1, 0.5]);
   const steps = homework
     .replace("Who may vote?", "Which roles take part?")
     .replace("Why is a majority enough?", "Explain quorums?")
     .split("\n---\n");
   const swapped = steps.with(2, steps[3]).with(3, steps[2]);
-  expect(await pointsAfter(swapped.join("\n---\n"))).toEqual([1, 1.5, 2, 4, 1, 0.5]);
+  expect(await pointsAfter(swapped.join("\n---\n"))).toEqual([1, "1.5?", "2?", 4, 1, 0.5]);
+});
+
+test("the points for a changed question count, and are offered again after the next change", async () => {
+  const first = await grade({ "ada.txt": link }, homework.replace("enough?", "sufficient?"));
+  first.findings.marks.set(first.rows[0].cells[2].id, 2.5);
+  expect(gradesOf(first.key, first.rows[0], first.findings)[2].points).toBe(2.5);
+  const { key, rows } = await grade({ "ada.txt": link }, homework.replace("enough?", "all it takes?"));
+  expect(gradesOf(key, rows[0], first.findings)[2].points).toBeNull();
+  expect(pointsAsBefore(key, key.exercises[2], rows[0].cells[2], first.findings)).toBe(2.5);
+});
+
+test("saved work among the hand-ins gets a row that says so, whatever links it has", async () => {
+  const work = JSON.stringify({ format: "raftplay work", version: 1, work: [{ kind: "grading", body: [{ link }] }] });
+  const { table } = await grade({ "ada.txt": link, "work.json": work });
+  expect(table).toEqual([full, { name: "", points: [], notes: expect.stringContaining("work.json is saved work") }]);
 });
 
 test("answers wait for the teacher if their question cannot be found, or is now worth less than their points", async () => {

@@ -6,7 +6,7 @@ import { toCsv } from "../../source/files/csv";
 import type { Judgement } from "../handIn/judgeHandIn";
 import { parseInline, plainText } from "../richText";
 import { exerciseName, sumPoints, type Exercise } from "./exercises";
-import type { AnswerKey, Cell, Row, GivenAttempt } from "./gradebook";
+import { changedCellId, type AnswerKey, type Cell, type Row, type GivenAttempt } from "./gradebook";
 
 /** What is known beyond the hand-ins themselves. */
 export interface Findings {
@@ -53,9 +53,17 @@ export function gradeOf(key: AnswerKey, exercise: Exercise, cell: Cell, findings
   if (mark !== undefined && mark > exercise.points) return { state: "open", points: null, ...shown };
   if (mark !== undefined) return { state: "marked", points: mark, ...shown };
   const { kind } = exercise;
-  const state =
-    kind === "task" ? stateOfTask(cell, findings) : kind === "choice" && !cell.isGuessed ? stateOfChoice(key, exercise, cell) : "open";
+  const isSameChoice = kind === "choice" && !cell.isGuessed && !cell.asked;
+  const state = kind === "task" ? stateOfTask(cell, findings) : isSameChoice ? stateOfChoice(key, exercise, cell) : "open";
   return { state, points: state === "right" ? exercise.points : state === "wrong" ? 0 : null, ...shown };
+}
+
+/** What an answer to a changed question is worth if the teacher says that it is still the same question; null if that is not known. */
+export function pointsAsBefore(key: AnswerKey, exercise: Exercise, { asked, ...cell }: Cell, findings: Findings): number | null {
+  if (!asked) return null;
+  // The question may have changed more than once.
+  const id = [...findings.marks.keys()].findLast((marked) => marked.startsWith(changedCellId(asked.id, ""))) ?? asked.id;
+  return gradeOf(key, exercise, { ...cell, id }, findings).points;
 }
 
 export const gradesOf = (key: AnswerKey, { cells }: Row, findings: Findings): Grade[] =>

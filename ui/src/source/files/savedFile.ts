@@ -123,13 +123,15 @@ function checkNames(entries: Iterable<string>): void {
   );
 }
 
+export const isWorkText = (text: string): boolean => /^\s*\{\s*"format"\s*:\s*"raftplay work"/.test(text);
+
 function kindOf(head: Uint8Array): FileKind {
   // A recording is protobuf: an optional version, whose tag looks like a line feed, and then the hello, whose tag no text has.
   const afterVersion = head[1] < 0x80 ? 2 + head[1] : 3 + (head[1] & 0x7f) + (head[2] << 7);
   if (head[head[0] === 0x0a ? afterVersion : 0] === 0x12) return "recording";
   const start = startOfText(head);
   if (/^\s*\{\s*"raftplayExport"/.test(start)) return "backup";
-  if (/^\s*\{\s*"format"\s*:\s*"raftplay work"/.test(start)) return "work";
+  if (isWorkText(start)) return "work";
   const isRun = /^\s*\{\s*"(version|config|actions|steps|now_?[Mm]icros|actions_?[Dd]one|acted|by_?[Tt]ime|note)"/.test(start);
   // After so much white space, only a run can still be read.
   return isRun || (head.length === headBytes && /^\s+$/.test(start)) ? "run" : "unknown";

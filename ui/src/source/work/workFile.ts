@@ -43,6 +43,8 @@ export interface Restored {
   readonly entries: readonly Entry[];
   /** Finished lessons count, too. */
   readonly added: number;
+  /** This browser had another version of some entry. */
+  readonly hasOtherVersion: boolean;
 }
 
 /** Adds the work in a file. It replaces nothing: of an entry that has changed since, there are then both versions. */
@@ -54,16 +56,19 @@ export async function restoreWorkFile(text: string): Promise<Restored | WorkFile
   const { finished } = lessons ? saveProgress(before, { ...given, at: before.at ?? given.at }) : before;
   const own = await allEntries();
   const saved: Promise<boolean>[] = [];
+  let hasOtherVersion = false;
   const entries = work.map(({ kind, id, value, body, changedMillis, stamp }): Entry => {
     const same = own.find((entry) => entry.isWork && entry.kind === kind && entry.stamp === stamp);
     if (same) return same;
-    const item = new Item(kind, own.some((entry) => entry.kind === kind && entry.id === id) ? copyId(id) : id);
+    const other = own.find((entry) => entry.kind === kind && entry.id === id);
+    hasOtherVersion ||= other?.isWork === true;
+    const item = new Item(kind, other ? copyId(id) : id);
     saved.push(item.put({ value: kind === "run" ? { ...value, isFromFile: true } : value, isWork: true, changedMillis, stamp }, body));
     own.push(item.entry!);
     return item.entry!;
   });
   await Promise.all(saved);
-  return { entries, added: saved.length + finished.length - before.finished.length };
+  return { entries, added: saved.length + finished.length - before.finished.length, hasOtherVersion };
 }
 
 function parse(text: string): WorkFile | WorkFileProblem {

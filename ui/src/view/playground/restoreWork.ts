@@ -16,7 +16,7 @@ export async function restoreWork(file: string, { problem, content }: SavedFile,
   const restored = await restoreWorkFile(decodeText(content));
   if (restored === "newer") return () => t("{file} was saved by a newer raftplay, so nothing of it was added.", { file });
   if (restored === "damaged") return () => t("{file} is incomplete or damaged, so nothing of it was added.", { file });
-  const { entries, added } = restored;
+  const { entries, added, hasOtherVersion } = restored;
   const [onlyRun] = entries.length === 1 && entries[0].kind === "run" ? entries : [];
   if (onlyRun) return router.find({ ...ownRun, run: onlyRun.id }, signal);
   const isUnderYourRuns = ({ kind }: Entry): boolean => kind === "run" || kind === "class";
@@ -28,6 +28,7 @@ export async function restoreWork(file: string, { problem, content }: SavedFile,
     joinSentences([
       added > 0 && tn(added, "{count} piece of work was added from the file.", "{count} pieces of work were added from the file."),
       added === 0 && t("This browser already has all the work in the file."),
+      hasOtherVersion && t("Where this browser had another version, it now has both."),
       hasLessonWork && t("Drafts, homework and gradings are under Learn, and an attempt comes back when you open its lesson."),
     ]);
   const arrived = (): void => {

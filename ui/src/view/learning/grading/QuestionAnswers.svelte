@@ -3,7 +3,7 @@
   import { onMount } from "svelte";
   import { t, tn } from "../../../i18n";
   import { exerciseName } from "../../../lesson/homework/exercises";
-  import { answerText } from "../../../lesson/homework/grades";
+  import { answerText, pointsAsBefore } from "../../../lesson/homework/grades";
   import { parseBlocks, plainText } from "../../../lesson/richText";
   import { formatRoute } from "../../../model/navigation/route";
   import { printable } from "../../../source/files/walkFiles";
@@ -20,7 +20,22 @@
   const step = $derived(lesson.steps[exercise.step]);
   const asText = (markdown: string): string => plainText(parseBlocks(markdown, lesson.references));
 
+  /** The answers that were given to this question in other words, and have no points for these yet. */
+  const carried = $derived(
+    grading.rows.flatMap(({ cells }) => {
+      const cell = cells.at(column);
+      const points = cell?.texts.length && !grading.marks.has(cell.id) ? pointsAsBefore(grading.key, exercise, cell, grading) : null;
+      return points === null ? [] : { id: cell!.id, points };
+    }),
+  );
+
   let list: HTMLElement;
+
+  function keepPoints(): void {
+    for (const { id, points } of carried) grading.mark(id, points);
+    (list.nextElementSibling as HTMLElement).focus();
+  }
+
   onMount(() => {
     const input = list.querySelector<HTMLElement>(`[data-cell="${shownGrading.cell}"] input`);
     input?.focus();
@@ -45,6 +60,12 @@
     <p><b>{t("Right:")}</b> {asText(answer.text)}</p>
   {/each}
   {#if written[exercise.step]}<p class="muted"><LessonText text={written[exercise.step]} /></p>{/if}
+  {#if carried.length > 0}
+    <p class="button-row">
+      {t("This question has changed since it was answered. Does it still ask the same?")}
+      <button class="btn" type="button" onclick={keepPoints}>{t("Yes, count the answers as before")}</button>
+    </p>
+  {/if}
   <!-- svelte-ignore a11y_no_noninteractive_element_interactions (the keys are those of its fields) -->
   <ul bind:this={list} aria-label={t("Answers")} {onkeydown}>
     {#each grading.rows as row, at (row)}
@@ -58,6 +79,9 @@
             {#each row.notes as note, number (number)}<bdi class="wait">{printable(note())}</bdi>{/each}
             {#if identical > 0}
               <span class="muted">{tn(identical, "identical in one other hand-in", "identical in {count} other hand-ins")}</span>
+            {/if}
+            {#if cell.asked}
+              <p class="wait" dir="auto">{t("The student was asked: {question}", { question: printable(cell.asked.question) })}</p>
             {/if}
             <p dir="auto">{answerText(exercise, cell)}</p>
           </div>
@@ -73,6 +97,10 @@
   ul,
   .grading-page > p {
     width: min(100%, 60rem);
+  }
+
+  .button-row {
+    align-items: center;
   }
 
   li {

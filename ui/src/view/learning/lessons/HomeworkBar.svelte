@@ -88,6 +88,9 @@
     download(`${answers.title}\n${name}\n\n${address.with(made!.hash)}\n`, "text/plain", `${fileNameOf(`${answers.title} ${name}`)}.txt`);
   }
 
+  const wordsOf = ({ kind }: Exercise, texts: readonly string[]): string =>
+    formatSeries(texts.map((text) => (kind === "choice" ? plainText(parseInline(text)) : text)));
+
   function goTo(step: number): void {
     dialogs.handIn = false;
     void learn.player?.goTo(step);
@@ -104,11 +107,15 @@
   <p class="wait outdated">
     {t("This question has changed since you answered it. Check your answer.")}
     {#if exercise.kind === "choice"}
-      {t("You had chosen: {answers}.", {
-        answers: formatSeries(answers.textsOf(exercise.key).map((text) => plainText(parseInline(text)))),
-      })}
+      {t("You had chosen: {answers}", { answers: wordsOf(exercise, answers.textsOf(exercise.key)) })}
     {/if}
   </p>
+{/each}
+{#each here.flatMap((exercise) => answers.earlierAnswers(exercise).map((texts) => wordsOf(exercise, texts))) as words, at (at)}
+  <details class="earlier">
+    <summary>{t("An earlier answer, from another browser or tab")}</summary>
+    <p dir="auto">{words}</p>
+  </details>
 {/each}
 
 <Dialog bind:open={dialogs.handIn} title={t("Hand in your homework")}>
@@ -170,6 +177,12 @@
     margin-block: -0.3rem 0.5rem;
   }
 
+  .earlier p {
+    white-space: pre-wrap;
+    overflow-wrap: anywhere;
+  }
+
+  .earlier,
   .outdated,
   .bar :global(~ dialog) {
     font-size: 1rem;

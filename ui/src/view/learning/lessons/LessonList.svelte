@@ -55,6 +55,7 @@
     <p>{t("Several computers keep the same data, and none of it is lost when one of them fails. Find out how: predict what happens, then break a real cluster.")}</p>
     {#if next}<button class="btn primary" type="button" onclick={() => open(next)}>{started ? t("Continue: {title}", { title: next.title }) : t("Start")}</button>{/if}
     <LazyComponent wanted load={() => import("./HomeworkList.svelte")} />
+    {#if hasDraft}<p><a class="as-link" href={formatRoute(editorRoute())}>{t("Continue your draft")}</a></p>{/if}
     {#if learn.error || learn.listProblem}<p class="bad" role="alert">{learn.error || learn.listProblem}</p>{/if}
   </div>
   {#if learn.catalog}
@@ -80,7 +81,6 @@
   </section>
   <p class="own muted">
     {t("To write a lesson, do something in the simulation, and then choose “Make a lesson”.")}
-    {#if hasDraft}<a class="as-link" href={formatRoute(editorRoute())}>{t("Continue your draft")}</a>{/if}
   </p>
   <p class="own muted">
     <Rich message={msg("<choose>Open a lesson of your own</choose>, or drop its Markdown file here. The page checks it for mistakes.")}>

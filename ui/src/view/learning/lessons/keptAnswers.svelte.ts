@@ -10,6 +10,9 @@ import { copyId, Item } from "../../../source/work/work";
 
 const nameKey = "";
 
+const isSame = (a: readonly string[], b: readonly string[]): boolean => a.join("\n") === b.join("\n");
+const replaces = (later: Answer, earlier: Answer): boolean => later.millis > earlier.millis && !isSame(later.texts, earlier.texts);
+
 export class KeptAnswers {
   readonly exercises: readonly Exercise[];
   readonly title: string;
@@ -17,6 +20,8 @@ export class KeptAnswers {
   readonly #text: string;
   readonly #answers = new SvelteMap<string, Answer>();
   #item: Item<Answers> | null = null;
+  /** The answers that have a later one in another entry, which comes from another tab or from a file. */
+  #replaced = $state.raw<Answers["answers"]>([]);
 
   private constructor(lesson: Lesson, text: string) {
     this.#lesson = lesson;
@@ -36,23 +41,32 @@ export class KeptAnswers {
   /** Takes over what any tab has saved. */
   async load(): Promise<void> {
     const entries = (await listAnswers()).filter(({ value }) => value.title === this.title);
-    for (const [key, answer] of entries.flatMap(({ value }) => value.answers)) this.#keepLater(key, answer);
-    for (const { value } of entries) if (value.text && this.#text && value.text !== this.#text) this.#carryOver(value.text);
-    const item = entries.length > 0 && !this.#item ? await Item.open<Answers>("answers", entries[0].id) : null;
+    const all = entries.flatMap(({ value }) => value.answers);
+    for (const [key, answer] of all) if (answer.millis > this.#millisOf(key)) this.#answers.set(key, answer);
+    for (const { value } of entries) if (value.text && this.#text && value.text !== this.#text) this.#carryOver(value);
+    const replaced = (this.#replaced = all.filter(([key, answer]) => all.some(([its, other]) => its === key && replaces(other, answer))));
+    // An entry with such an answer is not written again, so that the reader can still go back to it.
+    const kept = entries.filter(({ value }) => value.answers.some((pair) => replaced.includes(pair)));
+    if (kept.some(({ id }) => id === this.#item?.id)) this.#item = null;
+    const newest = entries.find((entry) => !kept.includes(entry));
+    const item = newest && !this.#item ? await Item.open<Answers>("answers", newest.id) : null;
     this.#item ??= item;
   }
 
-  #keepLater(key: string, answer: Answer): void {
-    if (answer.millis > (this.#answers.get(key)?.millis ?? 0)) this.#answers.set(key, answer);
+  #millisOf(key: string): number {
+    return this.#answers.get(key)?.millis ?? 0;
   }
 
-  /** Takes over the answers to questions that another version has in other words. Without an exercise in common, it is another homework. */
-  #carryOver(version: string): void {
-    const others = exercisesOf(parseLesson(version));
+  /** Takes over the answers to questions that another version has in another form. Without an exercise in common, it is another homework. */
+  #carryOver({ text, answers }: Answers): void {
+    const others = exercisesOf(parseLesson(text));
     if (!others.some(({ key }) => this.exercises.some((own) => own.key === key))) return;
-    for (const [at, other] of matchExercises(this.exercises, others).entries()) {
-      const answer = other && this.#answers.get(other.key);
-      if (answer) this.#keepLater(this.exercises[at].key, { ...answer, isCarriedOver: true });
+    const matched = matchExercises(this.exercises, others);
+    for (const [at, { key, kind }] of this.exercises.entries()) {
+      const other = others.find((each) => each.key === key) ?? matched[at];
+      if (!other || (other.key === key && other.kind === kind)) continue;
+      const answer = answers.find(([answered]) => answered === other.key)?.[1];
+      if (answer && answer.millis >= this.#millisOf(key)) this.#answers.set(key, { ...answer, isCarriedOver: true });
     }
   }
 
@@ -82,6 +96,12 @@ export class KeptAnswers {
     return given.length > 0 && (this.#answers.get(key)!.isCarriedOver === true || given.length > this.textsAt(step).length);
   }
 
+  /** The answers to a question that a later one from another tab or from a file has taken the place of. */
+  earlierAnswers({ key }: Exercise): (readonly string[])[] {
+    const all = this.#replaced.flatMap(([its, { texts }]) => (its === key && texts.some(Boolean) ? [texts] : []));
+    return all.filter((texts, at) => ![this.textsOf(key), ...all.slice(0, at)].some((other) => isSame(other, texts)));
+  }
+
   /** The indexes of the chosen answers. */
   chosenAt(step: number): number[] {
     const texts = this.textsAt(step);
@@ -103,7 +123,7 @@ export class KeptAnswers {
   }
 
   #set(key: string, texts: readonly string[]): void {
-    this.#answers.set(key, { texts, millis: Math.max(Date.now(), (this.#answers.get(key)?.millis ?? 0) + 1) });
+    this.#answers.set(key, { texts, millis: Math.max(Date.now(), this.#millisOf(key) + 1) });
     this.#save();
   }
 
