@@ -113,7 +113,7 @@
 {/each}
 {#each here.flatMap((exercise) => answers.earlierAnswers(exercise).map((texts) => wordsOf(exercise, texts))) as words, at (at)}
   <details class="earlier">
-    <summary>{t("An earlier answer, from another browser or tab")}</summary>
+    <summary>{t("An earlier answer")}</summary>
     <p dir="auto">{words}</p>
   </details>
 {/each}
@@ -178,6 +178,7 @@
   }
 
   .earlier p {
+    margin-top: 0.4rem;
     white-space: pre-wrap;
     overflow-wrap: anywhere;
   }
