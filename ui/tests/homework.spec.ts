@@ -107,7 +107,7 @@ test("a student does the homework on two days, and the teacher grades the file",
 });
 
 test("a student continues in another browser, and has both answers after bringing the work back", async ({ playground, otherBrowser }) => {
-  const field = ({ page }: Playground): Locator => page.getByLabel("Why is a majority enough?");
+  const field = ({ page }: Playground): Locator => page.getByLabel("Why is a majority");
   const answerAndSave = async (student: Playground, words: string): ReturnType<typeof saved> => {
     await field(student).fill(words);
     await student.button("Hand in…").click();
@@ -140,6 +140,22 @@ test("a student continues in another browser, and has both answers after bringin
   await expect(card(page).getByText("They overlap.")).toBeVisible();
 });
 
+test("an answer to the old wording stays visible when a file brings one to the new", async ({ page, playground, otherBrowser }) => {
+  await page.goto(`./${lessonLink(fixtures.given)}/3`);
+  await page.getByLabel("Why is a majority enough?").fill("They overlap.");
+  const other = new Playground(await otherBrowser());
+  const corrected = `./${lessonLink(fixtures.given.replace("enough?", "sufficient?"))}/3`;
+  await other.page.goto(corrected);
+  await other.page.getByLabel("Why is a majority sufficient?").fill("They share a store.");
+  await other.button("Hand in…").click();
+  await drop(page, [await saved(other.page, "Save all your work as a file")]);
+  await expect(playground.notices).toContainText("1 piece of work was added");
+  await page.goto(corrected);
+  await expect(page.getByLabel("Why is a majority sufficient?")).toHaveValue("They share a store.");
+  await page.getByText("An earlier answer").click();
+  await expect(card(page).getByText("They overlap.")).toBeVisible();
+});
+
 test("a teacher's points move to another browser, and wait for a click after a correction", async ({ page, playground, otherBrowser }) => {
   await openOwnLesson(page);
   await drop(page, [{ name: "a.txt", text: await fixtures.handInOf(fixtures.given, { name: "Ada", answers: [[], [], ["Overlap."]] }) }]);
@@ -168,6 +184,14 @@ test("a teacher's points move to another browser, and wait for a click after a c
   await expect(other.page.getByLabel("Points for Ada")).toHaveValue("2");
   await other.page.keyboard.press("Enter");
   await expect(cell("your points, 2 points")).toBeVisible();
+  await other.page.reload();
+  await cell("your points, 2 points").click();
+  await other.page.getByLabel("Points for Ada").fill("3");
+
+  await openOwnLesson(other.page);
+  await other.button("Share").click();
+  await other.button("Grade hand-ins").click();
+  await expect(cell("your points, 3 points")).toBeVisible();
 });
 
 test("spreadsheets, web pages and a slow hand-in are graded together", async ({ page, playground }) => {

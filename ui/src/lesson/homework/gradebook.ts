@@ -51,17 +51,15 @@ export interface GivenAttempt extends TaskWithAttempt {
 
 /** What a student has given for one exercise. A cell with neither texts nor attempts is empty. */
 export interface Cell {
-  /** Under which the teacher's own points for it are saved. It outlasts changes to the lesson, except those to the cell's question. */
+  /** Under which the teacher's own points for it are saved. It outlasts changes to the lesson. */
   readonly id: string;
   readonly texts: readonly string[];
   readonly attempts: readonly GivenAttempt[];
   /** It has all answers that fit no question of the lesson, each after the question that the student had. */
   readonly isGuessed?: boolean;
-  /** If the student had the question in other words: those, and what the cell's id is in a lesson that has them. */
+  /** The student had the question in other words. id: under which it is saved that the teacher has checked the cell against today's. */
   readonly asked?: { readonly question: string; readonly id: string };
 }
-
-export const changedCellId = (askedId: string, question: string): string => `${askedId}\n→ ${question}`;
 
 export interface Row {
   readonly received: readonly Received[];
@@ -115,10 +113,9 @@ function homeworkRow(key: AnswerKey, received: Received, { title, name, madeMill
   const cells = exercises.map(({ kind, step, key: ownKey }, at): Cell => {
     const given = matched[at] ?? { key: ownKey, texts: kind === "task" ? [] : strayTexts, attempts: kind === "task" ? strayAttempts : [] };
     const id = `${received.id} ${given.key}`;
-    const isChanged = kind !== "task" && given.key !== ownKey;
     return {
-      id: isChanged ? changedCellId(id, ownKey) : id,
-      asked: isChanged ? { question: given.key, id } : undefined,
+      id,
+      asked: kind !== "task" && given.key !== ownKey ? { question: given.key, id: `${id}\n${ownKey}` } : undefined,
       isGuessed: !matched[at],
       texts: given.texts.filter((text) => text.trim()),
       attempts: given.attempts.map((attempt) => givenAttempt(key.homework, step, attempt)),

@@ -6,7 +6,7 @@ import { toCsv } from "../../source/files/csv";
 import type { Judgement } from "../handIn/judgeHandIn";
 import { parseInline, plainText } from "../richText";
 import { exerciseName, sumPoints, type Exercise } from "./exercises";
-import { changedCellId, type AnswerKey, type Cell, type Row, type GivenAttempt } from "./gradebook";
+import type { AnswerKey, Cell, Row, GivenAttempt } from "./gradebook";
 
 /** What is known beyond the hand-ins themselves. */
 export interface Findings {
@@ -14,6 +14,8 @@ export interface Findings {
   readonly verdicts: ReadonlyMap<string, Judgement | Error>;
   /** The points that the teacher has given, by the id of a cell. */
   readonly marks: ReadonlyMap<string, number>;
+  /** The answers to changed questions that the teacher has checked; see Cell.asked. */
+  readonly checked: ReadonlySet<string>;
 }
 
 export interface Grade {
@@ -43,27 +45,23 @@ function stateOfTask({ attempts }: Cell, { verdicts }: Findings): Grade["state"]
   return found.includes(undefined) ? "judging" : found.some((verdict) => verdict instanceof Error) ? "open" : "wrong";
 }
 
+/** Its question has changed, and may ask something else now. So neither earlier points nor a right answer count yet. */
+export const isUnchecked = ({ asked }: Cell, { checked }: Findings): boolean => asked !== undefined && !checked.has(asked.id);
+
 export function gradeOf(key: AnswerKey, exercise: Exercise, cell: Cell, findings: Findings): Grade {
   if (cell.texts.length + cell.attempts.length === 0) return { state: "missing", points: 0 };
   const solution = cell.attempts.find(({ id }) => isSolution(findings.verdicts.get(id)));
   const verdict = solution && findings.verdicts.get(solution.id);
   const shown = { attempt: solution ?? cell.attempts.at(0), hasOwnStart: isSolution(verdict) && verdict.hasOwnStart };
+  if (isUnchecked(cell, findings)) return { state: "open", points: null };
   const mark = findings.marks.get(cell.id);
   // The teacher has made the exercise worth less since.
   if (mark !== undefined && mark > exercise.points) return { state: "open", points: null, ...shown };
   if (mark !== undefined) return { state: "marked", points: mark, ...shown };
   const { kind } = exercise;
-  const isSameChoice = kind === "choice" && !cell.isGuessed && !cell.asked;
-  const state = kind === "task" ? stateOfTask(cell, findings) : isSameChoice ? stateOfChoice(key, exercise, cell) : "open";
+  const state =
+    kind === "task" ? stateOfTask(cell, findings) : kind === "choice" && !cell.isGuessed ? stateOfChoice(key, exercise, cell) : "open";
   return { state, points: state === "right" ? exercise.points : state === "wrong" ? 0 : null, ...shown };
-}
-
-/** What an answer to a changed question is worth if the teacher says that it is still the same question; null if that is not known. */
-export function pointsAsBefore(key: AnswerKey, exercise: Exercise, { asked, ...cell }: Cell, findings: Findings): number | null {
-  if (!asked) return null;
-  // The question may have changed more than once.
-  const id = [...findings.marks.keys()].findLast((marked) => marked.startsWith(changedCellId(asked.id, ""))) ?? asked.id;
-  return gradeOf(key, exercise, { ...cell, id }, findings).points;
 }
 
 export const gradesOf = (key: AnswerKey, { cells }: Row, findings: Findings): Grade[] =>

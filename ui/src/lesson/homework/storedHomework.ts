@@ -27,6 +27,8 @@ export interface StoredGrading {
   readonly text: string;
   /** The teacher's own points, by the id of the cell. */
   readonly marks: readonly (readonly [string, number])[];
+  /** See Findings.checked. */
+  readonly checked?: readonly string[];
 }
 
 export type GradingItem = Item<StoredGrading, readonly Received[]>;
@@ -58,4 +60,5 @@ const isAnswer = (answer: Answer | null): boolean => Array.isArray(answer?.texts
 
 /** Both list the newest first. */
 export const listAnswers = (): Promise<Entry<Answers>[]> => listValid("answers", ({ answers }) => isListOf(answers, isAnswer));
-export const listGradings = (): Promise<Entry<StoredGrading>[]> => listValid("grading", ({ marks }) => isListOf(marks, Number.isFinite));
+export const listGradings = (): Promise<Entry<StoredGrading>[]> =>
+  listValid("grading", ({ marks, checked = [] }) => isListOf(marks, Number.isFinite) && Array.isArray(checked));

@@ -82,6 +82,11 @@ test.each([
   "Think first (for lecturers: SECRET).",
   "- **For teachers:** SECRET",
   "1. **Answer:** SECRET",
+  "- **For teachers** SECRET",
+  "- **Solution.** SECRET",
+  "Think first. **For teachers (grading):** SECRET",
+  "Think first - Model answer: SECRET",
+  "For teachers - SECRET",
   "| a | Answer: SECRET |\n|---|---|",
   "<b>For teachers:</b> SECRET",
   "先想一想。教师备注：SECRET",
@@ -89,12 +94,15 @@ test.each([
 ])("the note in %j is a mistake, because it would be shown", (words) => {
   const text = `${homework}\n---\n\nMore.\n\n${words}\n`;
   expect(studentVersion(text).mistakes).toEqual([
-    { line: text.split("\n").indexOf("More.") + 3, sentence: expect.stringContaining("students would see") },
+    {
+      line: text.split("\n").indexOf("More.") + 3,
+      sentence: expect.stringMatching(/^“[^”]*(for |answer|solution|教师)[^”]*” may begin a note/i),
+    },
   ]);
 });
 
 test("ordinary words about teachers and answers are no note, and no built-in lesson has a misplaced one", () => {
-  const words = "Send it to the teacher: she grades it.\nGive your answer: yes or no.\n\n- Your tutor says: think twice.";
+  const words = "Send it to the teacher: she grades it.\nGive your **answer**: yes or no.\n\n- Your tutor says: think twice.";
   const builtIn = readdirSync(folder).filter((name) => name.endsWith(".md"));
   for (const text of [`${homework}\n---\n\n${words}\n`, ...builtIn.map((name) => readFileSync(`${folder}/${name}`, "utf8"))])
     expect(studentVersion(text).mistakes.filter(({ sentence }) => sentence.includes("note for teachers"))).toEqual([]);

@@ -28,7 +28,7 @@ const solutionLabel =
 const teachers = "(teacher|instructor|lecturer|grader|tutor|TA)s?";
 const teachersNote = `(notes? (for|to)|for) (the )?${teachers}|(${teachers}(['’]s?)?|teaching) notes?|(教师|老师|助教)备注`;
 const teachersLabel = new RegExp(`^(${teachersNote}|(to (the )?)?${teachers}|教师|老师|助教)$`, "i");
-const labelInLine = new RegExp(`(?<![a-z])(${teachersNote})[*_\\s]*[:：]`, "i");
+const labelInLine = new RegExp(`(?<![a-z])(${teachersNote})(?=[*_\\s]*([:：(–—]|- ))`, "i");
 
 const isPrivateLabel = (words: string): boolean => solutionLabel.test(words) || teachersLabel.test(words);
 
@@ -44,17 +44,24 @@ function beginsPrivatePart({ kind, text }: MarkdownBlock): boolean {
   return (note !== null && isForTeachers(note)) || [label, labelBeforeColon(firstLine)].some(isPrivateLabel) || /^<details/i.test(text);
 }
 
-/** The labels that begin no paragraph, as in a list or a hint. Nothing says where such a note ends, so it cannot be left out. */
-function findShownNotes(written: readonly StepBlocks[]): Mistake[] {
-  const beginsWithLabel = (words: string): boolean => isPrivateLabel(labelBeforeColon(words.replace(/^\P{L}+/u, "")));
+/** The label of a private part anywhere in a line: before a colon, or in bold type. */
+function labelIn(line: string): string | undefined {
   // The lines of a paragraph are joined, so each sentence and each bold part may have begun one.
-  const hasLabel = (line: string): boolean => labelInLine.test(line) || line.split(/[.?!。？！|(]|(?=\*\*\p{L})/u).some(beginsWithLabel);
-  const sentence = t(
-    "This looks like a note for teachers, but students would see it. Reword it, or make it a paragraph of its own that begins with “For teachers:”",
-  );
+  const starts = line.split(/[.?!。？！|(]| [-–—] |(?=\*\*\p{Lu})/u).map((words) => labelBeforeColon(words.replace(/^\P{L}+/u, "")));
+  const bold = [...line.matchAll(/(?:\*\*|__)(\p{Lu}[^*_]*?)\.?(?:\*\*|__)/gu)].map(([, words]) => words);
+  return labelInLine.exec(line)?.[0] ?? [...starts, ...bold].find(isPrivateLabel);
+}
+
+/** The notes that begin no paragraph, as in a list or a hint. Nothing says where such a note ends, so it cannot be left out. */
+function findShownNotes(written: readonly StepBlocks[]): Mistake[] {
+  const sentenceFor = (label: string): string =>
+    t(
+      "“{label}” may begin a note for teachers, but students would see it. Reword it, or make the note a paragraph of its own that begins with “For teachers:”",
+      { label },
+    );
   return written.flat().flatMap(({ kind, text, line }) => {
     const lines = kind === "text" || kind === "quote" ? text.replace(/<\/?\w+>/g, "").split("\n") : [];
-    return lines.flatMap((words, at) => (hasLabel(words) ? { line: line + at, sentence } : []));
+    return lines.map(labelIn).flatMap((label, at) => (label ? { line: line + at, sentence: sentenceFor(label) } : []));
   });
 }
 

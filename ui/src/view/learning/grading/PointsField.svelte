@@ -4,7 +4,7 @@
   import { t } from "../../../i18n";
   import type { Exercise } from "../../../lesson/homework/exercises";
   import type { Cell } from "../../../lesson/homework/gradebook";
-  import { gradeOf } from "../../../lesson/homework/grades";
+  import { gradeOf, isUnchecked } from "../../../lesson/homework/grades";
   import type { Grading } from "./grading.svelte";
 
   interface Props {
@@ -16,15 +16,18 @@
   const { grading, exercise, cell, name }: Props = $props();
 
   /** What the cell is worth without the teacher's points. */
-  const usual = $derived(gradeOf(grading.key, exercise, cell, { verdicts: grading.verdicts, marks: new Map() }).points);
+  const usual = $derived(
+    gradeOf(grading.key, exercise, cell, { verdicts: grading.verdicts, checked: grading.checked, marks: new Map() }).points,
+  );
+  const mark = $derived(isUnchecked(cell, grading) ? undefined : grading.marks.get(cell.id));
   // The exercise may be worth less than it was.
-  let isWrong = $state(untrack(() => (grading.marks.get(cell.id) ?? 0) > exercise.points));
+  let isWrong = $state(untrack(() => (mark ?? 0) > exercise.points));
 
   function change({ currentTarget: { value } }: { currentTarget: HTMLInputElement }): void {
     const text = value.normalize("NFKC").trim().replace(",", ".");
     isWrong = text !== "" && !(/^(\d+\.?\d{0,2}|\.\d{1,2})$/.test(text) && Number(text) <= exercise.points);
     // The first digit of a wrong number must not stay.
-    grading.mark(cell.id, text === "" || isWrong ? null : Number(text));
+    grading.mark(cell, text === "" || isWrong ? null : Number(text));
   }
 </script>
 
@@ -35,7 +38,7 @@
     aria-label={t("Points for {name}", { name })}
     aria-invalid={isWrong}
     placeholder={String(usual ?? "")}
-    {@attach (input) => void (input.value ||= document.activeElement === input ? "" : String(grading.marks.get(cell.id) ?? ""))}
+    {@attach (input) => void (input.value ||= document.activeElement === input ? "" : String(mark ?? ""))}
     oninput={change}
   />
   <span class="muted nowrap">/ {exercise.points}</span>

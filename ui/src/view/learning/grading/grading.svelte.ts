@@ -1,9 +1,9 @@
 /** A teacher's lesson with the hand-ins for it. They and the teacher's own points are saved; the verdicts are found again each time. */
-import { SvelteMap } from "svelte/reactivity";
+import { SvelteMap, SvelteSet } from "svelte/reactivity";
 import { t } from "../../../i18n";
 import type { Judgement } from "../../../lesson/handIn/judgeHandIn";
 import type { Received } from "../../../lesson/homework/findHandIns";
-import { AnswerKey, decodeReceived, rowsOf, type Decoded, type Row } from "../../../lesson/homework/gradebook";
+import { AnswerKey, decodeReceived, rowsOf, type Cell, type Decoded, type Row } from "../../../lesson/homework/gradebook";
 import { countIdentical, gradesOf, type Findings, type Grade } from "../../../lesson/homework/grades";
 import { judgeAll } from "../../../lesson/homework/judgeAll";
 import { listGradings, receivedIn, withReceived, type GradingItem } from "../../../lesson/homework/storedHomework";
@@ -21,6 +21,7 @@ export class Grading implements Findings {
   /** It is replaced a few times a second. To draw the table again for each verdict would take longer than to find it. */
   verdicts = $state.raw<Findings["verdicts"]>(copyVerdicts());
   readonly marks: SvelteMap<string, number>;
+  readonly checked: SvelteSet<string>;
   id = $state("");
   rows = $state.raw<readonly Row[]>([]);
   readonly identical = $derived.by(() => countIdentical(this.key, this.rows));
@@ -38,11 +39,12 @@ export class Grading implements Findings {
   #judging = new AbortController();
 
   private constructor(item: GradingItem) {
-    const { text, marks } = item.entry!.value;
+    const { text, marks, checked } = item.entry!.value;
     this.#item = item;
     this.id = item.id;
     this.key = new AnswerKey(text);
     this.marks = new SvelteMap(marks);
+    this.checked = new SvelteSet(checked);
     item.moved = () => {
       this.id = item.id;
       notices.inform(() => t("Another tab has changed this grading, so you continue in a copy. Both versions are kept."));
@@ -76,14 +78,20 @@ export class Grading implements Findings {
   }
 
   /** points: null takes the teacher's own points back. */
-  mark(cellId: string, points: number | null): void {
-    if (points === null) this.marks.delete(cellId);
-    else this.marks.set(cellId, points);
+  mark(cell: Cell, points: number | null): void {
+    if (points === null) this.marks.delete(cell.id);
+    else this.marks.set(cell.id, points);
+    this.check(points === null ? [] : [cell]);
+  }
+
+  /** Lets answers count although their question has changed. */
+  check(cells: readonly Cell[]): void {
+    for (const { asked } of cells) if (asked) this.checked.add(asked.id);
     this.#save();
   }
 
   #save(body?: readonly Received[]): void {
-    void this.#item.save({ ...this.#item.entry!.value, marks: [...this.marks] }, { isChange: true, body });
+    void this.#item.save({ ...this.#item.entry!.value, marks: [...this.marks], checked: [...this.checked] }, { isChange: true, body });
   }
 
   #change(change: (own: readonly Received[]) => readonly Received[]): Promise<number> {

@@ -40,34 +40,37 @@ export class KeptAnswers {
 
   /** Takes over what any tab has saved. */
   async load(): Promise<void> {
+    const stamp = this.#item?.entry?.stamp;
     const entries = (await listAnswers()).filter(({ value }) => value.title === this.title);
-    const all = entries.flatMap(({ value }) => value.answers);
+    const versions = entries.map(({ value }) => this.#carryOver(value));
+    const all = versions.flat();
     for (const [key, answer] of all) if (answer.millis > this.#millisOf(key)) this.#answers.set(key, answer);
-    for (const { value } of entries) if (value.text && this.#text && value.text !== this.#text) this.#carryOver(value);
     const replaced = (this.#replaced = all.filter(([key, answer]) => all.some(([its, other]) => its === key && replaces(other, answer))));
     // An entry with such an answer is not written again, so that the reader can still go back to it.
-    const kept = entries.filter(({ value }) => value.answers.some((pair) => replaced.includes(pair)));
-    if (kept.some(({ id }) => id === this.#item?.id)) this.#item = null;
-    const newest = entries.find((entry) => !kept.includes(entry));
-    const item = newest && !this.#item ? await Item.open<Answers>("answers", newest.id) : null;
-    this.#item ??= item;
+    const newest = entries.find((_, at) => !versions[at].some((pair) => replaced.includes(pair)));
+    const item = newest ? await Item.open<Answers>("answers", newest.id) : null;
+    if (this.#item?.entry?.stamp === stamp) this.#item = item;
   }
 
   #millisOf(key: string): number {
     return this.#answers.get(key)?.millis ?? 0;
   }
 
-  /** Takes over the answers to questions that another version has in another form. Without an exercise in common, it is another homework. */
-  #carryOver({ text, answers }: Answers): void {
-    const others = exercisesOf(parseLesson(text));
-    if (!others.some(({ key }) => this.exercises.some((own) => own.key === key))) return;
+  /** An entry's answers, also under the keys of those questions that this version has in another form. */
+  #carryOver({ text, answers }: Answers): Answers["answers"] {
+    const others = text && this.#text && text !== this.#text ? exercisesOf(parseLesson(text)) : [];
+    // Without an exercise in common, it is another homework.
+    if (!others.some(({ key }) => this.exercises.some((own) => own.key === key))) return answers;
     const matched = matchExercises(this.exercises, others);
-    for (const [at, { key, kind }] of this.exercises.entries()) {
+    const answerTo = (key: string): Answer | undefined => answers.find(([its]) => its === key)?.[1];
+    const carried = this.exercises.flatMap(({ key, kind }, at) => {
       const other = others.find((each) => each.key === key) ?? matched[at];
-      if (!other || (other.key === key && other.kind === kind)) continue;
-      const answer = answers.find(([answered]) => answered === other.key)?.[1];
-      if (answer && answer.millis >= this.#millisOf(key)) this.#answers.set(key, { ...answer, isCarriedOver: true });
-    }
+      const answer = other && (other.key !== key || other.kind !== kind) && answerTo(other.key);
+      // With the same time, it is the very answer that was carried over to the other version.
+      const isNew = answer && (other.key === key || answer.millis > (answerTo(key)?.millis ?? 0));
+      return isNew ? [[key, { ...answer, isCarriedOver: true }] as const] : [];
+    });
+    return [...answers.filter(([key]) => !carried.some(([its]) => its === key)), ...carried];
   }
 
   get name(): string {

@@ -26,7 +26,7 @@ export async function keepGrading(source: string, received: readonly Received[] 
   const item: GradingItem = (same && earlier) ?? new Item("grading");
   if (item.entry?.value.text !== text || received.length > 0) {
     const body = withReceived(earlier ? receivedIn(earlier) : [], received);
-    await item.save({ title, text, marks: earlier?.entry!.value.marks ?? [] }, { isChange: true, body });
+    await item.save({ marks: [], ...earlier?.entry!.value, title, text }, { isChange: true, body });
   }
   return item.id;
 }
