@@ -6,6 +6,7 @@ import type * as HandIns from "../tools/testing/handIns";
 import { read, whileTimePasses } from "./clock";
 import { lessonLink } from "./lessonLink";
 import { drop, expect, Playground, test, violations } from "./playground";
+import { storedSoFar } from "./storedSoFar";
 
 let fixtures: typeof HandIns;
 test.beforeAll(async () => {
@@ -154,6 +155,20 @@ test("an answer to the old wording stays visible when a file brings one to the n
   await expect(page.getByLabel("Why is a majority sufficient?")).toHaveValue("They share a store.");
   await page.getByText("An earlier answer").click();
   await expect(card(page).getByText("They overlap.")).toBeVisible();
+});
+
+test("two tabs that take turns at an answer leave one homework in the list", async ({ page, context }) => {
+  const tabs = [page, await context.newPage()];
+  for (const [turn, tab] of [...tabs, ...tabs].entries()) {
+    if (turn < tabs.length) await tab.goto(`./${lessonLink(fixtures.given)}/3`);
+    const field = tab.getByLabel("Why is a majority enough?");
+    // Like the focus, which a test cannot move, this dialog makes a tab read what the other has saved.
+    await tab.getByRole("button", { name: "Hand in…" }).click();
+    await tab.getByRole("button", { name: "Question 3" }).click();
+    await expect(field).toHaveValue(turn > 0 ? `Turn ${turn - 1}` : "");
+    await field.fill(`Turn ${turn}`);
+    await expect.poll(() => storedSoFar(tab)).toMatchObject({ answers: [expect.stringContaining(`Turn ${turn}`)] });
+  }
 });
 
 test("a teacher's points move to another browser, and wait for a click after a correction", async ({ page, playground, otherBrowser }) => {
