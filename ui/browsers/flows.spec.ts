@@ -36,10 +36,10 @@ test("the core runs after at most 4 MB, from the server and from the static site
   for (const url of [served, `${staticHost}course/`]) {
     const responses = recordResponses(url);
     await tab.open(url);
-    // The page asks for its service worker when the core runs.
-    const worker = (): number => responses.findIndex(({ path }) => path.endsWith("/sw.js"));
-    await expect.poll(worker).toBeGreaterThan(0);
-    const before = responses.slice(0, worker());
+    // Only when the core runs does the page ask for its service worker, and load its dialogs in advance. Either may come first.
+    const firstAfter = (): number => responses.findIndex(({ path }) => /\/(sw\.js|ShareDialog-[\w-]+\.(css|js))$/.test(path));
+    await expect.poll(firstAfter).toBeGreaterThan(0);
+    const before = responses.slice(0, firstAfter());
     expect(before.filter(({ path }) => path.includes(".wasm"))).toHaveLength(1);
     expect(before.reduce((sum, { bytes }) => sum + bytes, 0)).toBeLessThan(4_000_000);
   }
