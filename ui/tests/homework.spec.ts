@@ -157,7 +157,7 @@ test("an answer to the old wording stays visible when a file brings one to the n
   await expect(card(page).getByText("They overlap.")).toBeVisible();
 });
 
-test("two tabs that take turns at an answer leave one homework in the list", async ({ page, context }) => {
+test("two tabs that take turns at an answer store it in one entry", async ({ page, context }) => {
   const tabs = [page, await context.newPage()];
   for (const [turn, tab] of [...tabs, ...tabs].entries()) {
     if (turn < tabs.length) await tab.goto(`./${lessonLink(fixtures.given)}/3`);

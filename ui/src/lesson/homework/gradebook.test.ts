@@ -24,7 +24,7 @@ async function grade(files: Record<string, string | Uint8Array<ArrayBuffer>>, le
   const key = new AnswerKey(lesson);
   const received = await findHandIns(Object.entries(files).map(([name, content]) => new File([content], name)));
   const rows = rowsOf(key, await Promise.all(received.map(async (each) => ({ received: each, decoded: await decodeReceived(each) }))));
-  const findings = { verdicts: new Map(), marks: new Map(), checked: new Set<string>() };
+  const findings = { verdicts: new Map(), marks: new Map(), confirmed: new Set<string>() };
   for (const attempt of rows.flatMap(({ cells }) => cells.flatMap(({ attempts }) => attempts))) {
     if (!findings.verdicts.has(attempt.id)) findings.verdicts.set(attempt.id, await judgeHandIn(attempt, cluster));
   }
@@ -72,7 +72,7 @@ test("the teacher can correct the lesson after it was given out", async () => {
   expect((await grade({ "ada.txt": link }, corrected)).table[0].points).toEqual([null, null, null, 5, 1, 0.5]);
 });
 
-const changesIn = ({ cells }: Row): Set<string> => new Set(cells.flatMap(({ asked }) => asked?.id ?? []));
+const changesIn = ({ cells }: Row): Set<string> => new Set(cells.flatMap(({ asked }) => asked?.confirmationId ?? []));
 const freeText = (question: string): string => `\n---\n\n## ${question}\n\n~~~\nfree text\n~~~\n`;
 
 test("answers to a changed question wait for the teacher, who is offered their earlier points wherever the question has moved", async () => {
@@ -80,8 +80,8 @@ test("answers to a changed question wait for the teacher, who is offered their e
   const pointsAfter = async (corrected: string): Promise<unknown> => {
     const { key, rows, findings } = await grade({ "ada.txt": link }, corrected);
     findings.marks.set(before.rows[0].cells[2].id, 1.5);
-    const checked = gradesOf(key, rows[0], { ...findings, checked: changesIn(rows[0]) });
-    return gradesOf(key, rows[0], findings).map(({ points }, at) => points ?? `${checked[at].points}?`);
+    const confirmed = gradesOf(key, rows[0], { ...findings, confirmed: changesIn(rows[0]) });
+    return gradesOf(key, rows[0], findings).map(({ points }, at) => points ?? `${confirmed[at].points}?`);
   };
   expect(await pointsAfter(homework + freeText("New?"))).toEqual([1, 2, 1.5, 4, 1, 0.5, 0]);
   expect(await pointsAfter(homework.replace("enough?", "sufficient?") + freeText("New?"))).toEqual([1, 2, "1.5?", 4, 1, 0.5, 0]);
@@ -94,12 +94,12 @@ test("answers to a changed question wait for the teacher, who is offered their e
   expect(await pointsAfter(swapped.join("\n---\n"))).toEqual([1, "1.5?", "2?", 4, 1, 0.5]);
 });
 
-test("a checked answer follows a corrected right answer, and waits again after the next change to its question", async () => {
+test("a confirmed answer follows a corrected right answer, and waits again after the next change to its question", async () => {
   const reworded = homework.replace("Who may vote?", "Who votes?");
-  const checked = changesIn((await grade({ "ada.txt": link }, reworded)).rows[0]);
+  const confirmed = changesIn((await grade({ "ada.txt": link }, reworded)).rows[0]);
   const pointsWith = async (lesson: string): Promise<unknown> => {
     const { key, rows, findings } = await grade({ "ada.txt": link }, lesson);
-    return gradesOf(key, rows[0], { ...findings, checked })[1].points;
+    return gradesOf(key, rows[0], { ...findings, confirmed })[1].points;
   };
   expect(await pointsWith(reworded)).toBe(2);
   expect(await pointsWith(reworded.replace("[x] Candidates", "[ ] Candidates"))).toBe(0);

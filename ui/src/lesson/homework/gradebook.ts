@@ -57,8 +57,8 @@ export interface Cell {
   readonly attempts: readonly GivenAttempt[];
   /** It has all answers that fit no question of the lesson, each after the question that the student had. */
   readonly isGuessed?: boolean;
-  /** The student had the question in other words. id: under which it is saved that the teacher has checked the cell against today's. */
-  readonly asked?: { readonly question: string; readonly id: string };
+  /** The wording that the student has answered, if the teacher's differs. Each new wording needs a confirmation of its own. */
+  readonly asked?: { readonly question: string; readonly confirmationId: string };
 }
 
 export interface Row {
@@ -115,7 +115,7 @@ function homeworkRow(key: AnswerKey, received: Received, { title, name, madeMill
     const id = `${received.id} ${given.key}`;
     return {
       id,
-      asked: kind !== "task" && given.key !== ownKey ? { question: given.key, id: `${id}\n${ownKey}` } : undefined,
+      asked: kind !== "task" && given.key !== ownKey ? { question: given.key, confirmationId: `${id}\n${ownKey}` } : undefined,
       isGuessed: !matched[at],
       texts: given.texts.filter((text) => text.trim()),
       attempts: given.attempts.map((attempt) => givenAttempt(key.homework, step, attempt)),

@@ -14,8 +14,8 @@ export interface Findings {
   readonly verdicts: ReadonlyMap<string, Judgement | Error>;
   /** The points that the teacher has given, by the id of a cell. */
   readonly marks: ReadonlyMap<string, number>;
-  /** The answers to changed questions that the teacher has checked; see Cell.asked. */
-  readonly checked: ReadonlySet<string>;
+  /** The answers that count although their question has changed, because the teacher has confirmed them; see Cell.asked. */
+  readonly confirmed: ReadonlySet<string>;
 }
 
 export interface Grade {
@@ -45,15 +45,16 @@ function stateOfTask({ attempts }: Cell, { verdicts }: Findings): Grade["state"]
   return found.includes(undefined) ? "judging" : found.some((verdict) => verdict instanceof Error) ? "open" : "wrong";
 }
 
-/** Its question has changed, and may ask something else now. So neither earlier points nor a right answer count yet. */
-export const isUnchecked = ({ asked }: Cell, { checked }: Findings): boolean => asked !== undefined && !checked.has(asked.id);
+/** A changed question may ask something else, so its answer gets no points until the teacher confirms it. */
+export const isUnconfirmed = ({ asked }: Cell, { confirmed }: Findings): boolean =>
+  asked !== undefined && !confirmed.has(asked.confirmationId);
 
 export function gradeOf(key: AnswerKey, exercise: Exercise, cell: Cell, findings: Findings): Grade {
   if (cell.texts.length + cell.attempts.length === 0) return { state: "missing", points: 0 };
   const solution = cell.attempts.find(({ id }) => isSolution(findings.verdicts.get(id)));
   const verdict = solution && findings.verdicts.get(solution.id);
   const shown = { attempt: solution ?? cell.attempts.at(0), hasOwnStart: isSolution(verdict) && verdict.hasOwnStart };
-  if (isUnchecked(cell, findings)) return { state: "open", points: null };
+  if (isUnconfirmed(cell, findings)) return { state: "open", points: null };
   const mark = findings.marks.get(cell.id);
   // The teacher has made the exercise worth less since.
   if (mark !== undefined && mark > exercise.points) return { state: "open", points: null, ...shown };

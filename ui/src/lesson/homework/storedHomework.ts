@@ -27,8 +27,8 @@ export interface StoredGrading {
   readonly text: string;
   /** The teacher's own points, by the id of the cell. */
   readonly marks: readonly (readonly [string, number])[];
-  /** See Findings.checked. */
-  readonly checked?: readonly string[];
+  /** See Findings.confirmed. */
+  readonly confirmed?: readonly string[];
 }
 
 export type GradingItem = Item<StoredGrading, readonly Received[]>;
@@ -61,4 +61,4 @@ const isAnswer = (answer: Answer | null): boolean => Array.isArray(answer?.texts
 /** Both list the newest first. */
 export const listAnswers = (): Promise<Entry<Answers>[]> => listValid("answers", ({ answers }) => isListOf(answers, isAnswer));
 export const listGradings = (): Promise<Entry<StoredGrading>[]> =>
-  listValid("grading", ({ marks, checked = [] }) => isListOf(marks, Number.isFinite) && Array.isArray(checked));
+  listValid("grading", ({ marks, confirmed = [] }) => isListOf(marks, Number.isFinite) && Array.isArray(confirmed));

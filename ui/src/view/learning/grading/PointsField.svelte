@@ -4,7 +4,7 @@
   import { t } from "../../../i18n";
   import type { Exercise } from "../../../lesson/homework/exercises";
   import type { Cell } from "../../../lesson/homework/gradebook";
-  import { gradeOf, isUnchecked } from "../../../lesson/homework/grades";
+  import { gradeOf, isUnconfirmed } from "../../../lesson/homework/grades";
   import type { Grading } from "./grading.svelte";
 
   interface Props {
@@ -17,9 +17,9 @@
 
   /** What the cell is worth without the teacher's points. */
   const usual = $derived(
-    gradeOf(grading.key, exercise, cell, { verdicts: grading.verdicts, checked: grading.checked, marks: new Map() }).points,
+    gradeOf(grading.key, exercise, cell, { verdicts: grading.verdicts, confirmed: grading.confirmed, marks: new Map() }).points,
   );
-  const mark = $derived(isUnchecked(cell, grading) ? undefined : grading.marks.get(cell.id));
+  const mark = $derived(isUnconfirmed(cell, grading) ? undefined : grading.marks.get(cell.id));
   // The exercise may be worth less than it was.
   let isWrong = $state(untrack(() => (mark ?? 0) > exercise.points));
 

@@ -3,7 +3,7 @@
   import { onMount } from "svelte";
   import { t, tn } from "../../../i18n";
   import { exerciseName } from "../../../lesson/homework/exercises";
-  import { answerText, gradeOf, isUnchecked } from "../../../lesson/homework/grades";
+  import { answerText, gradeOf, isUnconfirmed } from "../../../lesson/homework/grades";
   import { parseBlocks, plainText } from "../../../lesson/richText";
   import { formatRoute } from "../../../model/navigation/route";
   import { printable } from "../../../source/files/walkFiles";
@@ -21,17 +21,17 @@
   const asText = (markdown: string): string => plainText(parseBlocks(markdown, lesson.references));
 
   /** The answers that have no points only because the question has changed. */
-  const unchecked = $derived(
+  const unconfirmed = $derived(
     grading.rows
       .flatMap(({ cells }) => cells.at(column) ?? [])
-      .filter((cell) => cell.texts.length > 0 && isUnchecked(cell, grading))
+      .filter((cell) => cell.texts.length > 0 && isUnconfirmed(cell, grading))
       .filter((cell) => gradeOf(grading.key, exercise, { ...cell, asked: undefined }, grading).points !== null),
   );
 
   let list: HTMLElement;
 
   function keepPoints(): void {
-    grading.check(unchecked);
+    grading.confirm(unconfirmed);
     (list.nextElementSibling as HTMLElement).focus();
   }
 
@@ -59,7 +59,7 @@
     <p><b>{t("Right:")}</b> {asText(answer.text)}</p>
   {/each}
   {#if written[exercise.step]}<p class="muted"><LessonText text={written[exercise.step]} /></p>{/if}
-  {#if unchecked.length > 0}
+  {#if unconfirmed.length > 0}
     <p class="button-row">
       {t("This question has changed since it was answered. Does it still ask the same?")}
       <button class="btn" type="button" onclick={keepPoints}>{t("Yes, count the answers as before")}</button>

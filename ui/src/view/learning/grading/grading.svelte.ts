@@ -21,7 +21,7 @@ export class Grading implements Findings {
   /** It is replaced a few times a second. To draw the table again for each verdict would take longer than to find it. */
   verdicts = $state.raw<Findings["verdicts"]>(copyVerdicts());
   readonly marks: SvelteMap<string, number>;
-  readonly checked: SvelteSet<string>;
+  readonly confirmed: SvelteSet<string>;
   id = $state("");
   rows = $state.raw<readonly Row[]>([]);
   readonly identical = $derived.by(() => countIdentical(this.key, this.rows));
@@ -39,12 +39,12 @@ export class Grading implements Findings {
   #judging = new AbortController();
 
   private constructor(item: GradingItem) {
-    const { text, marks, checked } = item.entry!.value;
+    const { text, marks, confirmed } = item.entry!.value;
     this.#item = item;
     this.id = item.id;
     this.key = new AnswerKey(text);
     this.marks = new SvelteMap(marks);
-    this.checked = new SvelteSet(checked);
+    this.confirmed = new SvelteSet(confirmed);
     item.moved = () => {
       this.id = item.id;
       notices.inform(() => t("Another tab has changed this grading, so you continue in a copy. Both versions are kept."));
@@ -81,17 +81,18 @@ export class Grading implements Findings {
   mark(cell: Cell, points: number | null): void {
     if (points === null) this.marks.delete(cell.id);
     else this.marks.set(cell.id, points);
-    this.check(points === null ? [] : [cell]);
+    if (points !== null && cell.asked) this.confirmed.add(cell.asked.confirmationId);
+    this.#save();
   }
 
   /** Lets answers count although their question has changed. */
-  check(cells: readonly Cell[]): void {
-    for (const { asked } of cells) if (asked) this.checked.add(asked.id);
+  confirm(cells: readonly Cell[]): void {
+    for (const { asked } of cells) if (asked) this.confirmed.add(asked.confirmationId);
     this.#save();
   }
 
   #save(body?: readonly Received[]): void {
-    void this.#item.save({ ...this.#item.entry!.value, marks: [...this.marks], checked: [...this.checked] }, { isChange: true, body });
+    void this.#item.save({ ...this.#item.entry!.value, marks: [...this.marks], confirmed: [...this.confirmed] }, { isChange: true, body });
   }
 
   #change(change: (own: readonly Received[]) => readonly Received[]): Promise<number> {

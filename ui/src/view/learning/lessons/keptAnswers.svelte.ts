@@ -46,7 +46,7 @@ export class KeptAnswers {
     const all = versions.flat();
     for (const [key, answer] of all) if (answer.millis > this.#millisOf(key)) this.#answers.set(key, answer);
     const replaced = (this.#replaced = all.filter(([key, answer]) => all.some(([its, other]) => its === key && replaces(other, answer))));
-    // An entry with such an answer is not written again, so that the reader can still go back to it.
+    // An entry with a replaced answer is not written again, so that the reader can still go back to it.
     const newest = entries.find((_, at) => !versions[at].some((pair) => replaced.includes(pair)));
     const item = newest ? await Item.open<Answers>("answers", newest.id) : null;
     if (this.#item?.entry?.stamp === stamp) this.#item = item;
@@ -56,7 +56,7 @@ export class KeptAnswers {
     return this.#answers.get(key)?.millis ?? 0;
   }
 
-  /** An entry's answers, also under the keys of those questions that this version has in another form. */
+  /** An entry's answers. If the entry is for another version, those to changed questions are also listed under this version's keys. */
   #carryOver({ text, answers }: Answers): Answers["answers"] {
     const others = text && this.#text && text !== this.#text ? exercisesOf(parseLesson(text)) : [];
     // Without an exercise in common, it is another homework.
@@ -66,7 +66,7 @@ export class KeptAnswers {
     const carried = this.exercises.flatMap(({ key, kind }, at) => {
       const other = others.find((each) => each.key === key) ?? matched[at];
       const answer = other && (other.key !== key || other.kind !== kind) && answerTo(other.key);
-      // With the same time, it is the very answer that was carried over to the other version.
+      // An answer that has only gone to the other wording and back keeps its time, and needs no check.
       const isNew = answer && (other.key === key || answer.millis > (answerTo(key)?.millis ?? 0));
       return isNew ? [[key, { ...answer, isCarriedOver: true }] as const] : [];
     });
@@ -99,7 +99,7 @@ export class KeptAnswers {
     return given.length > 0 && (this.#answers.get(key)!.isCarriedOver === true || given.length > this.textsAt(step).length);
   }
 
-  /** The answers to a question that a later one from another tab or from a file has taken the place of. */
+  /** The answers to a question that were replaced by a later one, from another tab or from a file. */
   earlierAnswers({ key }: Exercise): (readonly string[])[] {
     const all = this.#replaced.flatMap(([its, { texts }]) => (its === key && texts.some(Boolean) ? [texts] : []));
     return all.filter((texts, at) => ![this.textsOf(key), ...all.slice(0, at)].some((other) => isSame(other, texts)));
