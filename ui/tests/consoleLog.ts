@@ -8,13 +8,20 @@ const alwaysExpected = /^warning: Service Worker registration blocked by Playwri
 export class ConsoleLog {
   readonly #lines: string[] = [];
   readonly #problems: string[] = [];
+  readonly #expected: RegExp[] = [alwaysExpected];
+
+  /** From now on, the test provokes these errors. */
+  allow(errors: RegExp): void {
+    this.#expected.push(errors);
+  }
 
   /** expected: matches the errors and warnings that are no fault of the page. */
   watch(context: BrowserContext, expected?: RegExp): void {
     const add = (type: string, text: string): void => {
       const line = `${type}: ${text}`;
       this.#lines.push(line);
-      if (/^(error|warning|uncaught)$/.test(type) && !alwaysExpected.test(line) && !expected?.test(line)) this.#problems.push(line);
+      const isExpected = [...this.#expected, expected].some((pattern) => pattern?.test(line));
+      if (/^(error|warning|uncaught)$/.test(type) && !isExpected) this.#problems.push(line);
     };
     context.on("console", (message) => add(message.type(), `${message.text()} (${message.location().url})`));
     context.on("weberror", (error) => add("uncaught", error.error().stack || error.error().message));

@@ -8,8 +8,13 @@ import { test as base } from "./playground";
 /** Opens the page on a device of its own. */
 export type Device = (options?: BrowserContextOptions) => Promise<Page>;
 
+/** What Chromium reports for a request that is under way when its server ends, depending on how far the response has come. */
+const interruptedRequest =
+  /ERR_(CONNECTION_(RESET|CLOSED|ABORTED)|SOCKET_NOT_CONNECTED|EMPTY_RESPONSE|CONTENT_LENGTH_MISMATCH|INCOMPLETE_CHUNKED_ENCODING)/;
+
 export class Server {
   port = 0;
+  beforeStop = (): void => {};
   process!: ChildProcess;
   readonly stores: number;
   readonly flags: readonly string[];
@@ -32,6 +37,7 @@ export class Server {
 
   async stop(signal?: NodeJS.Signals): Promise<void> {
     if (this.process.exitCode !== null || this.process.signalCode !== null) return;
+    this.beforeStop();
     this.process.kill(signal);
     await once(this.process, "exit");
   }
@@ -42,10 +48,11 @@ export const test = base.extend<{ stores: number; operatorToken: string; server:
   stores: [0, { option: true }],
   /** With "", that cluster has no tokens. */
   operatorToken: ["", { option: true }],
-  server: async ({ stores, operatorToken }, use, testInfo) => {
+  server: async ({ stores, operatorToken, consoleLog }, use, testInfo) => {
     const tokenFile = testInfo.outputPath("operator.token");
     if (operatorToken) writeFileSync(tokenFile, operatorToken, { mode: 0o600 });
     const server = new Server(stores, operatorToken ? ["--operator-token-file", tokenFile] : []);
+    server.beforeStop = () => consoleLog.allow(interruptedRequest);
     await server.start();
     await use(server);
     await server.stop();
