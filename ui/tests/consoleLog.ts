@@ -10,17 +10,16 @@ export class ConsoleLog {
   readonly #problems: string[] = [];
   readonly #expected: RegExp[] = [alwaysExpected];
 
-  /** From now on, the test provokes these errors. */
+  /** From now on, errors and warnings that match are no fault of the page. */
   allow(errors: RegExp): void {
     this.#expected.push(errors);
   }
 
-  /** expected: matches the errors and warnings that are no fault of the page. */
-  watch(context: BrowserContext, expected?: RegExp): void {
+  watch(context: BrowserContext): void {
     const add = (type: string, text: string): void => {
       const line = `${type}: ${text}`;
       this.#lines.push(line);
-      const isExpected = [...this.#expected, expected].some((pattern) => pattern?.test(line));
+      const isExpected = this.#expected.some((pattern) => pattern.test(line));
       if (/^(error|warning|uncaught)$/.test(type) && !isExpected) this.#problems.push(line);
     };
     context.on("console", (message) => add(message.type(), `${message.text()} (${message.location().url})`));

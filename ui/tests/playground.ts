@@ -281,15 +281,15 @@ export const test = base.extend<Options & Fixtures>({
   panels: [{ more: true }, { option: true }],
   preloads: [false, { option: true }],
   expectedErrors: [undefined, { option: true }],
-  // Playwright requires the braces.
-  consoleLog: async ({}, use, testInfo) => {
+  consoleLog: async ({ expectedErrors }, use, testInfo) => {
     const log = new ConsoleLog();
+    if (expectedErrors) log.allow(expectedErrors);
     await use(log);
     await log.check(testInfo);
   },
-  prepare: ({ consoleLog, expectedErrors, preloads }, use) =>
+  prepare: ({ consoleLog, preloads }, use) =>
     use(async (context) => {
-      consoleLog.watch(context, expectedErrors);
+      consoleLog.watch(context);
       await installClock(context);
       if (!preloads) await context.addInitScript(() => (window.requestIdleCallback = () => 0));
     }),
