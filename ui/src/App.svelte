@@ -8,7 +8,6 @@
   import "./view/page/layout/grid.css";
   import PresentLayout from "./view/page/layout/PresentLayout.svelte";
   import RunPanes from "./view/page/layout/RunPanes.svelte";
-  import { address } from "./view/session/navigation/address";
   import { announcer } from "./view/session/announcer.svelte";
   import { contributions } from "./view/session/contributions.svelte";
   import { onScreen } from "./view/session/onScreen.svelte";
@@ -42,7 +41,7 @@
   style:--tabs-height="{arrangement.tabsHeight}px"
   style:--card-height="{arrangement.cardHeight}px"
 >
-  <TopBar hasPanel={arrangement.hasPanel} bind:height={arrangement.topBarHeight} isBare={address.embedded || arrangement.layout === "opening"}>
+  <TopBar hasPanel={arrangement.hasPanel} bind:height={arrangement.topBarHeight} isBare={!arrangement.hasTopBar}>
     <LazyComponent wanted load={() => import("./view/learning/classroom/ClassroomButton.svelte")} />
   </TopBar>
   <NoticeArea />

@@ -66,7 +66,7 @@ async function broken(playground: Playground): Promise<void> {
 
 /** Opens the partition tool, a link's menu and its settings. */
 async function tools(playground: Playground, page: Page, check: (part: string) => Promise<void>): Promise<void> {
-  await playground.button("Partition…").click();
+  await playground.fromClusterMenu("Partition…");
   await page.getByRole("dialog", { name: "Partition" }).getByRole("checkbox", { name: "S1" }).check();
   await check("main");
   await page.keyboard.press("Escape");

@@ -31,7 +31,7 @@ test("workload clients run, and their history is checked", async ({ playground, 
   await expect(result.getByRole("heading", { name: "Linearizable" })).toBeVisible();
   await expect(result).toContainText(/\d+ operations were checked/);
   await expect(result.getByRole("list", { name: "Results by key" })).toContainText("key city");
-  await playground.button("Stop load").click();
+  await playground.fromClusterMenu("Stop load");
   await expect(page.getByRole("tab", { name: "Clients", exact: true })).toHaveText("Clients");
 });
 

@@ -152,7 +152,7 @@ test("a class follows a simulated run", async ({ device }) => {
   await command(student).fill("crash S3");
   await command(student).press("Enter");
   await expect(bar(student)).toContainText("Only you see this");
-  await button(student, "Simulation").click();
+  await button(student, "Playground").click();
   await expect(stores(student).getByRole("listitem", { name: /^S5, down/ }), "the student's own run").toBeVisible();
   await button(student, "Back to class").click();
   await expect.poll(async () => JSON.stringify(await states(student)) === JSON.stringify(await states(teacher))).toBe(true);
@@ -189,7 +189,7 @@ test("a class follows logs and a lesson that its teacher has opened", async ({ d
   await expect(notices(student)).toContainText("Your teacher has not started yet.");
   await button(teacher, "Show it to the class").click();
   await expect(change(student)).toBeVisible();
-  await button(teacher, "Simulation").click();
+  await button(teacher, "Playground").click();
   await expect(change(student)).toBeHidden();
   await drop(teacher, etcdLogs("leader-frozen", ["m1", "m2", "m3"]));
   // Those that are opened during the class wait, too.
@@ -230,7 +230,7 @@ test("a class follows logs and a lesson that its teacher has opened", async ({ d
   await button(teacher, "Show it to the class").click();
   await expect(bar(student)).toContainText("Following your teacher");
   await expect(lesson).toContainText("Look at <img src=x> S1.");
-  await button(teacher, "Simulation").click();
+  await button(teacher, "Playground").click();
   await expect(student.getByRole("list", { name: "Stores" })).toBeVisible();
 });
 

@@ -127,7 +127,7 @@ test("a partition can be drawn with the mouse or chosen by keyboard, and healed"
   await expect(await faults(playground)).toHaveText([/^S1, S2 receive messages from the others, but cannot send to them/]);
   await expect(link(playground, "S1", "S3")).toHaveAccessibleName("Link S1 – S3: S1 → S3 cut");
 
-  await playground.button("Heal all").click();
+  await playground.fromClusterMenu("Heal all");
   await expect(page.getByText(/ to cause a fault\.$/)).toBeVisible();
   await page.keyboard.press("p");
   await page.keyboard.press("Escape");

@@ -50,10 +50,10 @@ test("all of Figure 7 can be read in Present", async ({ page }) => {
 test("the text is still there after a reload", async ({ page, playground }) => {
   const field = page.getByRole("dialog", { name: "Enter logs" }).getByRole("textbox");
   await playground.open();
-  await playground.button("Enter logs").click();
+  await playground.fromPageMenu("Enter logs");
   await field.fill("S1 (leader): 1 2\nS2: 1");
   await page.reload();
-  await playground.button("Enter logs").click();
+  await playground.fromPageMenu("Enter logs");
   await expect(field).toHaveValue("S1 (leader): 1 2\nS2: 1");
   await expect(page.getByRole("region", { name: "Answers" })).toContainText("There are 2 servers");
 });

@@ -267,7 +267,7 @@ test("a solution of a task that the student has made easier is not green, and a 
   await expect(page.getByRole("main").getByRole("alert")).toContainText("This link is cut off or damaged.");
   await expect(page.getByText("Not solved.")).toHaveCount(0);
 
-  await playground.button("Simulation").click();
+  await playground.button("Playground").click();
   await drop(page, [{ name: "solution.txt", text: solution }]);
   await expect(playground.notices).toContainText("Students have handed this in.");
 });
@@ -306,7 +306,7 @@ test("words before the first scene have no stage beside them, and the editor sho
   await expect(store).toBeVisible();
   await card(page).getByRole("button", { name: "Back" }).click();
   await expect(store).toBeHidden();
-  await playground.button("Edit the lesson").click();
+  await playground.fromPageMenu("Edit the lesson");
   await expect(page.getByRole("group").filter({ hasText: "Preview" }).getByText("votes", { exact: true })).toBeVisible();
 });
 

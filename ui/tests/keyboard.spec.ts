@@ -77,7 +77,7 @@ test("stepping, selecting, crashing, sending a command and playing work by keybo
 
 test("single keys can be switched off, and stay off", async ({ playground, page }) => {
   await playground.open();
-  await playground.button("Keyboard shortcuts and help").click();
+  await playground.fromPageMenu("Keyboard shortcuts and help");
   await page.getByRole("checkbox", { name: /single-key/ }).uncheck();
   await page.keyboard.press("Escape");
   await playground.order("crash S4");

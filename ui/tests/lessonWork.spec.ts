@@ -145,7 +145,7 @@ for (const how of ["solved", "shown"]) {
     await expect(playground.button("Start the task again")).toBeVisible();
     await playground.order("crash S4");
     await expect(down(page, "S4")).toBeVisible();
-    await playground.button("Simulation").click();
+    await playground.button("Playground").click();
     await expect(await playground.yourRuns()).toHaveText([/^\s*crash S4\s/]);
   });
 }
@@ -174,7 +174,7 @@ test("each of two compared runs gets its own commands back after a reload", asyn
 
 test("two tabs that edit one draft both keep their text, and a deletion can be undone", async ({ page, playground }) => {
   await page.goto(link);
-  await playground.button("Edit the lesson").click();
+  await playground.fromPageMenu("Edit the lesson");
   await expect(page.getByTestId("storage-note")).toContainText("may delete it");
   await isSaved(page, "You find out.");
   const second = await newTab(page, "./#edit");

@@ -24,7 +24,7 @@ test("the key table pages, finds a key, deletes it and restores it", async ({ pl
   await attach(playground);
   // They come after the keys of the other tests, which look for theirs among the first.
   await playground.ask(Array.from({ length: 51 }, (_, i) => `put zz-${100 + i} ${i}`).join("; "), "ok");
-  await playground.button("Keys").click();
+  await playground.fromClusterMenu("Keys");
   const dialog = page.getByRole("dialog", { name: "Keys" });
   const button = (name: string) => dialog.getByRole("button", { name, exact: true });
   await dialog.getByRole("textbox").fill("zz-");
@@ -44,7 +44,7 @@ for (const bytes of [300, 30_000]) {
     await attach(other);
     await other.ask(putEndingIn("1"), "ok");
     await attach(playground);
-    await playground.button("Keys").click();
+    await playground.fromClusterMenu("Keys");
     const dialog = playground.page.getByRole("dialog", { name: "Keys" });
     const button = (name: string) => dialog.getByRole("button", { name, exact: true });
     await dialog.getByRole("textbox").fill(key);
@@ -154,14 +154,14 @@ test("crashes and restarts a store, and restores a cut link", { tag: "@main" }, 
   await expect(playground.sentence.getByText(/lacks? a replica/).first()).toBeVisible();
   await playground.tab("Faults");
   await expect(playground.page.getByRole("list", { name: "Faults" })).toContainText("S1");
-  await playground.button("Heal all").click();
+  await playground.fromClusterMenu("Heal all");
   await expect(playground.page.getByRole("list", { name: "Faults" })).toHaveCount(0);
   await expect(playground.sentence.getByText(/fully replicated/)).toBeVisible();
 });
 
 test("starts load at a chosen rate, and stops it", async ({ playground, page }) => {
   await attach(playground);
-  await playground.button("Start load").click();
+  await playground.fromClusterMenu("Start load");
   await playground.tab("Clients");
   const rate = page.getByLabel("commands a second");
   await rate.fill("5000");
@@ -170,7 +170,7 @@ test("starts load at a chosen rate, and stops it", async ({ playground, page }) 
   await rate.fill("10");
   await rate.press("Enter");
   await expect(page.getByText(/^Reached: [1-9]/)).toBeVisible();
-  await playground.button("Stop load").click();
+  await playground.fromClusterMenu("Stop load");
   await expect(playground.button("Start load")).toBeVisible();
 });
 
@@ -208,7 +208,7 @@ test("saves a recording and opens it again, without any server", async ({ playgr
   const [download] = await Promise.all([page.waitForEvent("download"), playground.button("Save recording").click()]);
   const file = await download.path();
   await page.keyboard.press("Escape");
-  await playground.button("Explain logs").click();
+  await playground.fromPageMenu("Explain logs");
   const dialog = page.getByRole("dialog", { name: "Explain logs" });
   await dialog.getByLabel("Files").setInputFiles({ name: "notes.txt", mimeType: "text/plain", buffer: Buffer.from("garbage") });
   await expect(dialog.getByRole("alert")).toContainText("neither a recording nor a log");
@@ -223,7 +223,7 @@ test("saves a recording and opens it again, without any server", async ({ playgr
   await playground.tab("Details");
   await expect(playground.panel).toContainText("kept");
   await page.context().setOffline(false);
-  await playground.button("Simulation").click();
+  await playground.button("Playground").click();
   await expect(playground.button("New run")).toBeVisible();
 });
 

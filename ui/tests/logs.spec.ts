@@ -43,7 +43,7 @@ test("shows from the logs of etcd why the leader changed, vote by vote, and simu
   await playground.until("another store leads");
   await expect(playground.store(/^S[23], leader, term 2/)).toBeVisible();
 
-  await playground.button("Explain logs").click();
+  await playground.fromPageMenu("Explain logs");
   await page.getByLabel("Files").setInputFiles({ name: "shared.raftplay", mimeType: "application/gzip", buffer: readFileSync(saved) });
   await expect(changes).toContainText("S2 took over from S1, which had been frozen");
   await expect(changes).not.toContainText("m2");

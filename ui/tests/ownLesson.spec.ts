@@ -21,7 +21,7 @@ test("a run becomes a lesson with a question and a task, and a student hands in 
   await playground.order("crash S1");
   await playground.until("another store leads");
   expect(scripts.filter((url) => /editor/i.test(url) && !/LogEditor/.test(url))).toEqual([]);
-  await playground.button("Make a lesson").click();
+  await playground.fromPageMenu("Make a lesson");
   await expect(source(page)).toHaveValue(/revision \d+\nseed 68\n[^]*crash S1/);
 
   await playground.button("Add a question").click();
@@ -77,7 +77,7 @@ test("a run becomes a lesson with a question and a task, and a student hands in 
 test("the editor names a mistake with its line, undoes its buttons, and keeps an earlier draft", async ({ page, playground }) => {
   await page.goto("./#learn/05-tie/2");
   await expect(page.getByRole("button", { name: /^S1 on the stage/ })).toBeVisible();
-  await playground.button("Edit the lesson").click();
+  await playground.fromPageMenu("Edit the lesson");
   await expect(page.getByText("The stage shows step 2 of")).toBeVisible();
   const copy = await source(page).inputValue();
   await playground.button("Remove the step").click();
@@ -91,9 +91,9 @@ test("the editor names a mistake with its line, undoes its buttons, and keeps an
   await expect(source(page)).toBeFocused();
   expect(await source(page).evaluate((field: HTMLTextAreaElement) => field.selectionStart)).toBe(broken.indexOf("frobnicate"));
 
-  await playground.button("Simulation").click();
+  await playground.button("Playground").click();
   await playground.button("Share").click();
-  await playground.button("Make a lesson").click();
+  await playground.fromPageMenu("Make a lesson");
   await expect(source(page)).toHaveValue(/^# A new lesson/);
   await playground.button("Other drafts").click();
   await playground.button("Open it").click();
@@ -117,7 +117,7 @@ test("the editor names a mistake with its line, undoes its buttons, and keeps an
 test("a stranger's lesson loads nothing, and leaves the user's run and progress alone", async ({ page, playground, baseURL }) => {
   await page.goto("./#learn/03-network-splits/2");
   await expect(page.getByRole("list", { name: /^Step 2 of/ })).toBeVisible();
-  await playground.button("Simulation").click();
+  await playground.button("Playground").click();
   await playground.pause();
   await playground.order("crash S4");
   const progress = (): Promise<unknown> => page.evaluate(() => JSON.parse(localStorage.getItem("raftplay.lessons")!) as unknown);
@@ -135,7 +135,7 @@ test("a stranger's lesson loads nothing, and leaves the user's run and progress 
 
   await page.goto(`./${lessonLink(lessonWith(text)).slice(0, -20)}`);
   await expect(page.getByText("This link is cut off or damaged.")).toBeVisible();
-  await playground.button("Simulation").click();
+  await playground.button("Playground").click();
   await expect(page.getByRole("button", { name: /^S4 on the stage.*down/ })).toBeVisible();
   await expect(page.getByRole("button", { name: /^S2 on the stage.*down/ })).toHaveCount(0);
 });

@@ -43,9 +43,9 @@ for (const viewport of [
     const before = await Promise.all(parts.map(boxOf));
 
     await playground.run("split m", "ok");
-    for (let added = 0; added < 4; added++) await playground.button("Add store").click();
+    for (let added = 0; added < 4; added++) await playground.fromClusterMenu("Add store");
     await playground.order("crash S2");
-    await playground.button("Start load").click();
+    await playground.fromClusterMenu("Start load");
     await playground.button("Stop load").waitFor();
     await page.evaluate(() => void (location.hash = "#run=broken"));
     await expect(playground.notices.getByRole("alert")).toBeInViewport();
@@ -89,7 +89,7 @@ test("the browser remembers the dividers, one click resets them, and each report
 
 test("a click on a store puts it on one side of a partition", async ({ playground, page }) => {
   await playground.open();
-  await playground.button("Partition…").click();
+  await playground.fromClusterMenu("Partition…");
   const checkbox = page.getByRole("dialog", { name: "Partition" }).getByRole("checkbox", { name: "S2" });
   await expect(checkbox).not.toBeChecked();
   // The surface for drawing a line lies over it.
@@ -169,7 +169,7 @@ test.describe("on a phone", () => {
     await playground.button("Play until it is answered").waitFor();
     await page.evaluate(() => void (location.hash = "#run=broken"));
     await expect(playground.notices.getByRole("alert")).toBeInViewport();
-    await playground.button("Add store").click();
+    await playground.fromClusterMenu("Add store");
     await expect(playground.notices.getByText("has no replica")).toBeInViewport({ ratio: 0.8 });
     for (const name of ["Add as learner", "Add as voter"]) await playground.button(name).click({ trial: true });
     await playground.button("Show 2 notices").click();
@@ -230,7 +230,7 @@ test("a command that waits for the core is dropped when the user leaves", async 
   await playground.button("Learn").click();
   await expect(playground.command).toBeHidden();
   release();
-  await playground.button("Simulation").click();
+  await playground.button("Playground").click();
   await playground.command.fill("crash S3");
   await playground.command.press("Enter");
   await expect(playground.stores.getByRole("listitem", { name: /^S3, down/ })).toBeVisible();

@@ -85,7 +85,7 @@ test("the docs' picture of the lesson editor", picture, async ({ playground, pag
   await playground.elect();
   await playground.order("crash S1");
   await playground.until("another store leads");
-  await playground.button("Make a lesson").click();
+  await playground.fromPageMenu("Make a lesson");
   await playground.button("Add a question").click();
   const text = page.getByRole("textbox", { name: "The lesson, in Markdown" });
   const answers =

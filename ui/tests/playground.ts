@@ -46,16 +46,49 @@ export class Playground {
     return this.page.getByRole("button", { name, exact: true });
   }
 
+  /** Selects a tab. If the panel is folded, it is opened first: on a phone, from the menu. */
   async tab(name: string): Promise<void> {
-    await selectTab(this.page.getByRole("tab", { name, exact: true }));
+    const tab = this.page.getByRole("tab", { name, exact: true });
+    const opener = this.button("Events, details, rules and more");
+    await this.button("Menu").or(tab).first().waitFor();
+    if (await opener.isVisible()) await opener.click();
+    else if (this.isNarrow() && !(await this.page.getByRole("tablist").isVisible())) return this.fromPageMenu(name);
+    await tab.click();
   }
 
-  /** Clicks a button of the top bar that a narrow window has under Menu. */
+  isNarrow(): boolean {
+    return this.page.viewportSize()!.width <= 860;
+  }
+
+  /** Clicks a button of the top bar, or else of its menu. */
   async fromPageMenu(name: string): Promise<void> {
-    const [button, menu] = [this.button(name), this.button("Menu")];
-    await button.or(menu).first().waitFor();
+    const [button, menu] = [this.topBar.getByRole("button", { name, exact: true }), this.button("Menu")];
+    await menu.waitFor();
     if (!(await button.isVisible())) await menu.click();
     await button.click();
+    // A button of the bar may have appeared only after the menu was opened.
+    await this.page.locator("#page-menu").evaluate((element: HTMLElement) => element.hidePopover());
+  }
+
+  async fromClusterMenu(name: string): Promise<void> {
+    await this.button("Cluster").click();
+    await this.page.getByRole("menuitem", { name, exact: true }).click();
+  }
+
+  /** The names of the items that a menu offers. It is closed again afterwards. */
+  async offeredIn(menu: "Menu" | "Cluster"): Promise<string[]> {
+    await this.button(menu).click();
+    const items = menu === "Menu" ? this.topBar.getByRole("group", { name: /^(Runs|Teaching|Tools)$/ }).getByRole("button") : this.page.getByRole("menuitem");
+    await items.first().waitFor();
+    const names = await items.evaluateAll((all) => all.map((item) => item.ariaLabel ?? item.textContent));
+    await this.page.keyboard.press("Escape");
+    return names;
+  }
+
+  /** Clicks a store on the stage, and one of the actions that this offers. */
+  async atStore(store: string, action: string): Promise<void> {
+    await this.stage.getByRole("button", { name: new RegExp(`^${store} on the stage`) }).click();
+    await this.page.getByRole("menuitem", { name: action, exact: true }).click();
   }
 
   /** A badge in the top bar. A click opens its dialog. */
@@ -63,11 +96,10 @@ export class Playground {
     return this.topBar.getByRole("button", { name, exact: true });
   }
 
-  /** On a phone the logs are a tab. Elsewhere they may be folded. */
+  /** A phone has the logs in its menu. Elsewhere they may be folded. */
   async openLogs(): Promise<void> {
-    const [tab, title] = [this.page.getByRole("tab", { name: "Logs" }), this.button("Logs")];
-    await tab.or(title).first().waitFor();
-    if (await tab.isVisible()) await selectTab(tab);
+    const title = this.page.getByRole("region", { name: "Logs" }).getByRole("button", { name: "Logs", exact: true });
+    if (this.isNarrow() && !(await title.isVisible())) await this.fromPageMenu("Logs");
     else if ((await title.getAttribute("aria-expanded")) === "false") await title.click();
     await this.logs.waitFor();
   }
@@ -195,11 +227,6 @@ export class Playground {
   }
 }
 
-/** On a phone, a click on the selected tab would close it. */
-async function selectTab(tab: Locator): Promise<void> {
-  if ((await tab.getAttribute("aria-selected")) !== "true") await tab.click();
-}
-
 /** Ends a lesson's step at once, if it still plays. The same button leads on afterwards, so its label is read in the instant of the click. */
 export async function skipAhead(button: Locator, label = /^Skip ahead$/): Promise<void> {
   await button.evaluateAll((found: HTMLElement[], pattern) => void (pattern.test(found[0]?.innerText ?? "") && found[0].click()), label);
@@ -226,6 +253,7 @@ export async function violations(page: Page, about: { part?: string; but?: strin
 const hasDescription = /^<(g .*?data-store-id|button .*?role="menuitem")/;
 
 const openPreferences = {
+  tab: "events",
   panels: { more: true },
   eventGroups: ["roles", "regions", "snapshots", "messages", "heartbeats", "log", "disk", "client", "faults"],
 };
@@ -258,7 +286,7 @@ interface Options {
   firstVisit: boolean;
   /** All playback controls are shown, and the list has every event in detail. That makes each action take half as long again. */
   everythingOpen: boolean;
-  /** Otherwise, what the user has unfolded. more: the playback controls that are rarely used. */
+  /** Otherwise, what the user has unfolded. more: the panel, and the playback controls that are rarely used. */
   panels: Readonly<Record<string, boolean>>;
   /** The page loads all of its parts when it is idle, which takes dozens of requests, and not only those that it needs. */
   preloads: boolean;
@@ -295,7 +323,7 @@ export const test = base.extend<Options & Fixtures>({
     }),
   context: async ({ context, prepare, firstVisit, everythingOpen, panels }, use) => {
     await prepare(context);
-    const preferences = JSON.stringify(everythingOpen ? openPreferences : { panels });
+    const preferences = JSON.stringify(everythingOpen ? openPreferences : { panels, tab: panels.more ? "events" : null });
     // A blank tab has no storage.
     const choose = (chosen: string) => origin === "null" || (localStorage.getItem("raftplay") ?? localStorage.setItem("raftplay", chosen));
     if (!firstVisit) await context.addInitScript(choose, preferences);

@@ -58,7 +58,7 @@ test.describe("with motion", () => {
     await expect(button(page, /^S4 on the stage.*voted S3/)).toBeVisible();
     await expect(playground.logs).toBeVisible();
 
-    await playground.button("Present").click();
+    await playground.fromPageMenu("Present");
     await expect(caption(page)).toHaveText(tie);
     await expect(page).toHaveURL(/\?present$/);
     expect(await violations(page)).toEqual([]);
@@ -88,7 +88,7 @@ test("a lecturer writes, cuts and crashes by pointing, and starts no branch with
   await choose(page, /on the stage, leader/, "Cut off");
   await expect(caption(page)).toContainText("The network splits");
   await playground.button("Repair").click();
-  await playground.button("Partition…").click();
+  await playground.fromClusterMenu("Partition…");
   await page.getByRole("checkbox", { name: "S2" }).check();
   expect(await page.evaluate(slideProblems)).toEqual([]);
   await playground.button("Cut").click();
@@ -172,7 +172,7 @@ test("the logs of etcd are told from moment to moment", async ({ playground, pag
   await playground.open();
   await drop(page, etcdLogs("leader-killed", ["m1", "m2", "m3"]));
   await page.waitForURL(/#recording/);
-  await playground.button("Present").click();
+  await playground.fromPageMenu("Present");
   await caption(page).waitFor();
   await forwardTo(page, /Nothing more of note happens in this recording/, 30);
   expect(await press(page, "PageUp")).not.toContain("Nothing more");

@@ -64,7 +64,7 @@ for (const release of releasesWith("visit.json.gz")) {
     const { panels, tab } = JSON.parse(visit.stored.local.raftplay) as { panels?: { charts?: boolean }; tab?: string };
     const showsMessages = tab === "messages" || panels?.charts;
     await expect(page.getByRole("tab", { selected: true }), "the saved tab").toHaveText(showsMessages ? "Messages" : "Events");
-    await playground.button("Keyboard shortcuts and help").click();
+    await playground.fromPageMenu("Keyboard shortcuts and help");
     await expect(page.getByLabel("Enable single-key shortcuts"), "the saved choice of shortcuts").not.toBeChecked();
     await page.keyboard.press("Escape");
 

@@ -203,7 +203,7 @@ async function showRight(c: Class, poll: Poll): Promise<string> {
 async function endQuestion(c: Class, { kind }: Poll): Promise<string> {
   c.poll = null;
   if (kind === "lesson") {
-    await button(c.teacher, "Simulation").click();
+    await button(c.teacher, "Playground").click();
     c.isInLesson = false;
     return "leave the lesson";
   }

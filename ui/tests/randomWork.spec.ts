@@ -56,13 +56,13 @@ class Walk {
     },
     resets: (tab) => tab.button("Reset").click(),
     "opens a scene": async (tab) => {
-      await tab.button("Scenes").click();
+      await tab.fromPageMenu("Scenes");
       await tab.page.getByRole("button", { name: /^Split vote/ }).click();
       await tab.page.getByRole("dialog").waitFor({ state: "hidden" });
     },
     "opens a find": async (tab) => {
       if (await tab.button("End the comparison").isVisible()) return;
-      await tab.button("Can this happen?").click();
+      await tab.fromPageMenu("Can this happen?");
       await tab.button("Can a term end without a leader?").click();
     },
     "plays given logs": async (tab) => {
@@ -113,7 +113,7 @@ declare const navigation: { readonly canGoBack: boolean };
 /** Waits until the tab has a run, whatever it was doing, and leads it from a lesson to the playground. */
 async function settle(tab: Playground): Promise<void> {
   await expect(async () => {
-    if (tab.page.url().includes("#learn")) await tab.button("Simulation").click({ timeout: 5_000 });
+    if (tab.page.url().includes("#learn")) await tab.button("Playground").click({ timeout: 5_000 });
     await expect(tab.page.locator("dialog:modal")).toHaveCount(0, { timeout: 5_000 });
     await expect(tab.stage).toHaveAttribute("aria-busy", "false", { timeout: 5_000 });
     await expect(tab.button("New run")).toBeEnabled({ timeout: 5_000 });

@@ -28,7 +28,7 @@ test("a region's life by mouse and keyboard: split, learner, voter, leader, remo
   await expect(playground.panel.getByText(/of region 2$/)).toBeVisible();
 
   // Add a store and make it a learner with the mouse.
-  await playground.button("Add store").click();
+  await playground.fromClusterMenu("Add store");
   await expect(playground.store("S6, no peer of region 2")).toBeVisible();
   await expect(playground.stage.getByRole("button", { name: /^S6 on the stage, no peer of region 2/ })).toBeVisible();
   await playground.menu("S6", "Add as learner");
@@ -146,7 +146,7 @@ test("the map shows a crash, goes back in time, works by keyboard, and is in pic
   await page.setViewportSize({ width: 1440, height: 900 });
   await playground.button("Previous event").click();
   await expect(leaderless).toHaveCount(0);
-  await playground.button("Present").click();
+  await playground.fromPageMenu("Present");
   await expect(page.locator(".slide").getByRole("table", { name: "Regions" })).toBeVisible();
   expect(await page.evaluate(slideProblems)).toEqual([]);
   await page.keyboard.press("Escape");

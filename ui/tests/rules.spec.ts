@@ -33,7 +33,7 @@ test("a rule plays until it applies, and its change stays with the run", async (
 
   await playground.order("change rule none");
   await expect(playground.stage).not.toContainText("Changed rule");
-  await playground.button("Present").click();
+  await playground.fromPageMenu("Present");
   await playground.button("Rule").click();
   await expect(page.getByRole("region", { name: "Rule", exact: true })).toContainText(/S\d: /);
   expect(await page.evaluate(slideProblems)).toEqual([]);

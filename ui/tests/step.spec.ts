@@ -26,7 +26,7 @@ test.describe("with motion", () => {
 
 test("Step goes through a scene, whose actions are still ahead", async ({ playground, page }) => {
   await playground.open();
-  await playground.button("Scenes").click();
+  await playground.fromPageMenu("Scenes");
   await page.getByRole("button", { name: /^Figure 8/ }).click();
   await page.getByText("Press Play or Step.").waitFor();
   expect(await press(playground, "Step")).toContain("The leader S1 crashes.");

@@ -72,7 +72,7 @@ test("leaving during a migration keeps the actions that the user has made before
   await expect(playground.button("Stop here")).toBeVisible();
   await playground.button("Learn").click();
   await expect(page.getByRole("list", { name: "Lessons" })).toBeVisible();
-  await playground.button("Simulation").click();
+  await playground.button("Playground").click();
   await playground.openFromYourRuns(/^\s*crash S4/);
   await expect(playground.store(/^S4, down/)).toBeVisible();
 });

@@ -18,7 +18,7 @@ for (const release of releasesWith("own-lesson.json.gz")) {
     await expect(playground.button("crash S3")).toBeEnabled();
     await playground.order("crash S3");
     await expect(card).toContainText("Solved with 1 command.");
-    await playground.button("Edit the lesson").click();
+    await playground.fromPageMenu("Edit the lesson");
     await expect(lessonSource(page)).toHaveValue(own.text);
   });
 
@@ -49,8 +49,8 @@ for (const release of releasesWith("own-lesson.json.gz")) {
     await playground.button("Other drafts").click();
     await playground.button("Open it").click();
     await expect(lessonSource(page)).toHaveValue(own.otherDraft);
-    await playground.button("Simulation").click();
-    await playground.button("Enter logs").click();
+    await playground.button("Playground").click();
+    await playground.fromPageMenu("Enter logs");
     await expect(page.getByRole("dialog", { name: "Enter logs" }).getByRole("textbox")).toHaveValue(own.givenLogs);
   });
 }

@@ -9,7 +9,7 @@ const seq = async (playground: Playground) => Number(/event ([\d,]+)/.exec((awai
 test("a split vote is compared with what could have been, explained, and shown to a friend", async ({ playground, page, otherBrowser }) => {
   // Two stores ask for votes at the same moment, and nobody wins.
   await playground.open();
-  await playground.button("Scenes").click();
+  await playground.fromPageMenu("Scenes");
   await page.getByRole("list", { name: "Scenes" }).getByRole("button", { name: /^Split vote/ }).click();
   await expect(playground.sentence).toHaveText("Two stores ask for votes at the same moment.");
   await expect(playground.notices).toContainText("Press Play or Step.");

@@ -87,7 +87,7 @@ test("with forced colours, sliders, steps and choices are visible", async ({ pla
   const shown = await slider.screenshot();
   await slider.evaluate((input) => (input.style.opacity = "0"));
   expect(shown.equals(await slider.screenshot()), "the slider is invisible").toBe(false);
-  for (const chosen of [playground.button("Simulation"), page.getByText("What matters")])
+  for (const chosen of [playground.button("Playground"), page.getByText("What matters")])
     await expect(chosen).toHaveCSS("forced-color-adjust", "none");
   await page.evaluate(() => (location.hash = "learn/12-figure-8"));
   const dots = page.getByRole("list", { name: /^Step 1 of/ }).getByRole("listitem");

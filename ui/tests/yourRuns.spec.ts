@@ -35,13 +35,13 @@ test("a run outlasts a find, a scene, given logs, a reload and a closed tab", as
   await playground.open();
   await playground.order("put city Kyoto");
   await playground.order("crash S1");
-  await playground.button("Can this happen?").click();
+  await playground.fromPageMenu("Can this happen?");
   await playground.button("Can a term end without a leader?").click();
   await page.getByText(/The find is a new/).waitFor();
-  await playground.button("Scenes").click();
+  await playground.fromPageMenu("Scenes");
   await page.getByRole("button", { name: /^Split vote/ }).click();
   await expect(playground.sentence).toContainText("Two stores ask for votes");
-  await playground.button("Enter logs").click();
+  await playground.fromPageMenu("Enter logs");
   await playground.button("Figure 7").click();
   await playground.button("Start paused").click();
   await expect(playground.stores.getByRole("listitem")).toHaveCount(7);

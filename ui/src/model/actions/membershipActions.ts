@@ -17,9 +17,9 @@ export interface MenuAction {
   /** Why the action is not possible now; empty if it is. */
   readonly refusal: string;
   readonly action: Action | null;
-  /** The beginning of a command to type instead, for actions that need more input. */
-  readonly commandPrefix?: string;
-  /** The details of a store have a button for it. */
+  /** For an action that needs more input: what to put into the command line, and a sentence that says how to go on. */
+  readonly draft?: { readonly line: string; readonly hint: string };
+  /** A plain click on the store or the message offers it. */
   readonly isCommon?: boolean;
   /** Opens a submenu instead of doing anything. */
   readonly submenu?: readonly MenuAction[];

@@ -57,7 +57,7 @@ export type MenuItems = false | MenuAction | readonly MenuAction[];
 
 /** What a command adds to the menus. Items appear in the order of the definitions. */
 interface CommandMenus {
-  /** A store's menu has three parts. The first is also shown as buttons, and in Present. */
+  /** A store's menu has three parts. The first is also shown in Present. */
   processMenu?(menu: MenuBuilder, store: Store): MenuItems;
   faultMenu?(menu: MenuBuilder, store: Store): MenuItems;
   memberMenu?(menu: RegionMenuBuilder, store: Store): MenuItems;

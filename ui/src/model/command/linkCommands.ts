@@ -7,6 +7,7 @@ import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import { linkToProto, storeFaults } from "../actions/activeFaults";
 import { heal, partition, setLinks, setNetwork } from "../actions/builders";
 import { refusalReason, unsupportedReason } from "../actions/capabilities";
+import type { MenuAction } from "../actions/membershipActions";
 import { describeNetwork, describePartition, linkLabel } from "../words/describe/faults";
 import { storeName, storeNames } from "../words/describe/names";
 import { capitalize, formatList } from "../words/format";
@@ -15,6 +16,7 @@ import { noCluster, type Cluster } from "../state/state";
 import type { ActionBody, CommandDefinition, CommandLine } from "./definition";
 import { newFaultCommand, type FaultCommand } from "./faultCommand";
 import { parseStoreId, storeWords, type CommandLimits } from "./limits";
+import { common, type MenuBuilder } from "./menuBuilder";
 import { CommandSyntaxError, joinWords, splitAt, type Token } from "./tokenizer";
 import { parseBandwidth, parseDuration, parsePercent, printBandwidth, printDuration, printPercent, readDuration } from "./units";
 
@@ -86,6 +88,29 @@ const countOf = (links: readonly LinkDirection[]) => (links.length === 2 && link
 
 const healed = (link: LinkState): LinkState => ({ ...link, cut: false, clogged: false, network: null });
 const setStates = (...links: readonly LinkState[]) => setLinks(links.map(linkToProto));
+
+/** Cuts all links of a store while one works, and repairs them while it is cut off. Other cuts stay as they are. */
+function cutOffActions(menu: MenuBuilder, storeId: number): MenuAction[] {
+  const { stores, config } = menu.cluster;
+  const ids = stores.map(({ id }) => id);
+  const linksOf = (one: number): LinkState[] =>
+    ids.flatMap((other) => (other === one ? [] : [linkState(config, one, other), linkState(config, other, one)]));
+  const isCutOff = (one: number): boolean => linksOf(one).every(({ cut }) => cut);
+  const links = linksOf(storeId);
+  if (links.length === 0) return [];
+
+  if (isCutOff(storeId)) {
+    // A store that is cut off, too, stays so, unless there is no other to connect to.
+    const toConnected = links.filter(({ from, to }) => !isCutOff(from === storeId ? to : from));
+    const repaired = (toConnected.length > 0 ? toConnected : links).map((link) => ({ ...link, cut: false }));
+    return [menu.action(t("Reconnect"), t("its messages arrive again"), setStates(...repaired))];
+  }
+  // A partition reads better in the list of events, but it would repair all other cuts.
+  const action = config?.links.some(({ cut }) => cut)
+    ? setStates(...links.map((link) => ({ ...link, cut: true })))
+    : partition(PartitionKind.SYMMETRIC, [[storeId], ids.filter((id) => id !== storeId)]);
+  return [menu.action(t("Cut off"), t("from all other stores"), action, "", true)];
+}
 
 export const linkCommands: readonly CommandDefinition[] = [
   {
@@ -276,6 +301,7 @@ export const linkCommands: readonly CommandDefinition[] = [
       const separator = action.value.kind === PartitionKind.ONE_WAY ? " > " : " | ";
       return `partition ${printSides(action.value, cluster).join(separator)}`;
     },
+    processMenu: (menu, { id }) => cutOffActions(menu, id).map(common),
   },
   {
     name: "ring",

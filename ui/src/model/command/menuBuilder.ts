@@ -7,6 +7,9 @@ import { changePeers, type PeerChange } from "../actions/regionRequests";
 import { findLeader } from "../state/regions";
 import type { Cluster, Peer, Region } from "../state/state";
 
+/** Marks an item that a plain click offers. */
+export const common = (item: MenuAction): MenuAction => ({ ...item, isCommon: true });
+
 export class MenuBuilder {
   readonly cluster: Cluster;
   readonly can: HasCapability;

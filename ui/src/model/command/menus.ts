@@ -43,10 +43,10 @@ export function storeActions(cluster: Cluster, store: Store, regionId: number, c
   const menu = new MenuBuilder(cluster, can, nowMicros, regionId);
   // Where no store can be harmed, as in an etcd cluster, nothing of that is offered.
   const faults = storeFaults.some(can) ? collect(({ faultMenu }) => faultMenu?.(menu, store)) : [];
-  const process = processActions(cluster, store, regionId, can, nowMicros).map((item) => ({ ...item, isCommon: item.action !== null }));
-  return [...process, ...faults, ...memberActions(cluster, regionId, store.id, can)];
+  return [...processActions(cluster, store, regionId, can, nowMicros), ...faults, ...memberActions(cluster, regionId, store.id, can)];
 }
 
+/** What stops and starts a store, its elections and its links. */
 export function processActions(cluster: Cluster, store: Store, regionId: number, can: HasCapability, nowMicros: number): readonly MenuAction[] {
   const menu = new MenuBuilder(cluster, can, nowMicros, regionId);
   return collect(({ needs, processMenu }) => can(needs) && processMenu?.(menu, store));

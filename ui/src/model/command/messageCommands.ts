@@ -14,6 +14,7 @@ import type { ActionBody, CommandDefinition, Typing } from "./definition";
 import { newFaultCommand, type FaultCommand } from "./faultCommand";
 import { parseRegionId, parseStoreId, storeWord, type CommandLimits } from "./limits";
 import { splitAtArrows } from "./linkCommands";
+import { common } from "./menuBuilder";
 import { CommandSyntaxError, joinWords, wordFor } from "./tokenizer";
 import { parseDuration, printDuration } from "./units";
 
@@ -73,7 +74,7 @@ export const messageCommands: readonly CommandDefinition[] = [
     act: (id) => newFaultCommand(dropMessage(id), t("Message {id} is dropped", { id })),
     messageMenu(menu, { id, to }) {
       const detail = t("{store} never receives it", { store: storeName(to) });
-      return menu.action(t("Drop"), detail, dropMessage(id), "", true);
+      return common(menu.action(t("Drop"), detail, dropMessage(id), "", true));
     },
   }),
   onMessage({
@@ -106,7 +107,7 @@ export const messageCommands: readonly CommandDefinition[] = [
         [HoldReason.PAUSED]: t("{store} is paused: resume it", { store: storeName(to) }),
       };
       const detail = t("it continues from where it is");
-      return menu.action(t("Release"), detail, releaseMessage(id), refusals[holdReason]);
+      return { ...menu.action(t("Release"), detail, releaseMessage(id), refusals[holdReason]), isCommon: Boolean(holdReason) };
     },
   }),
   onMessage({

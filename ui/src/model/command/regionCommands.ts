@@ -17,7 +17,9 @@ import {
   transferLeader,
   type PeerChange,
 } from "../actions/regionRequests";
+import { encodeText, formatBytes } from "../state/bytes";
 import { isJoint, memberOn, voters } from "../state/members";
+import { containsKey } from "../state/regions";
 import { formatAdminRequest } from "../state/requests";
 import type { Region } from "../state/state";
 import { firstStore, type ActionBody, type CommandDefinition, type CommandLine, type ParsedCommand, type Typing } from "./definition";
@@ -58,12 +60,15 @@ export const regionCommands: readonly CommandDefinition[] = [
       const request = adminOf(action)?.request;
       return request?.case === "split" && byteNotations.map((quote) => `split ${quote(request.value.splitKey)}`);
     },
-    regionMenu: ({ leader }) => ({
+    regionMenu: ({ leader, region }) => ({
       name: t("Split…"),
       detail: t("at a key, which becomes the first key of a new region"),
       refusal: leader ? "" : noLeader(),
       action: null,
-      commandPrefix: "split ",
+      draft: {
+        line: `split ${suggestSplitKey(region)}`,
+        hint: t("The new region will begin at this key. Type another one if you like, and press Enter."),
+      },
     }),
   },
   {
@@ -206,7 +211,7 @@ export const regionCommands: readonly CommandDefinition[] = [
         detail: t("at once, through a joint configuration"),
         refusal: changeRefusal(leader),
         action: null,
-        commandPrefix: "change add ",
+        draft: { line: "change add ", hint: t("Name the stores, as in {command}, and press Enter.", { command: "change add S6 remove S3" }) },
       },
   },
   memberChange({
@@ -319,4 +324,11 @@ function takeRegion(words: readonly Token[], limits: CommandLimits): { regionId:
   const at = words.findIndex((w, i) => isWord(w, "region") && /^\d+$/.test(words[i + 1]?.text ?? ""));
   if (at < 0) return { regionId: 0, rest: words };
   return { regionId: parseRegionId(words[at + 1].text, limits), rest: [...words.slice(0, at), ...words.slice(at + 2)] };
+}
+
+/** A key inside the region, as it is typed; "" if none of the simple ones is. */
+function suggestSplitKey(region: Region): string {
+  const start = formatBytes(region.start);
+  const candidates = [..."mtfpwjc", ...(/^\w+$/.test(start) ? [`${start}m`] : [])];
+  return candidates.find((key) => key !== start && containsKey(region, encodeText(key))) ?? "";
 }

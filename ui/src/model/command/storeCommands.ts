@@ -28,6 +28,7 @@ import {
   whyNoNewStore,
   type CommandLimits,
 } from "./limits";
+import { common } from "./menuBuilder";
 import { parseMembershipChange } from "./regionCommands";
 import { CommandSyntaxError, isWord, joinWords, takeFlags, wordFor, type Token } from "./tokenizer";
 
@@ -135,7 +136,7 @@ export const storeCommands: readonly CommandDefinition[] = [
       return joinWords("crash", storeWord(storeId, cluster), moment === CrashMoment.BEFORE_SYNC && "before sync", keep);
     },
     processMenu: (menu, store) =>
-      store.up && menu.action(tc("verb", "Crash"), describeCrashLoss(store, menu.nowMicros), crashStore(store.id), "", true),
+      store.up && common(menu.action(tc("verb", "Crash"), describeCrashLoss(store, menu.nowMicros), crashStore(store.id), "", true)),
     faultMenu(menu, store) {
       if (!store.up) return false;
       const alreadyScheduled = store.crashMoment !== CrashMoment.UNSPECIFIED ? t("a crash is already scheduled") : "";
@@ -179,7 +180,7 @@ export const storeCommands: readonly CommandDefinition[] = [
     },
     complete: ({ args, stores }) => [stores, ["--wiped"]][args.length] ?? [],
     print: (action, cluster) => action.case === "restartStore" && joinWords("restart", storeWord(action.value.storeId, cluster), action.value.wiped && "--wiped"),
-    processMenu: (menu, { id, up }) => !up && menu.action(t("Restart"), t("with everything that its disk had synced"), restartStore(id)),
+    processMenu: (menu, { id, up }) => !up && common(menu.action(t("Restart"), t("with everything that its disk had synced"), restartStore(id))),
     faultMenu(menu, { id, up }) {
       const detail = t("it has lost every vote and entry, which Raft does not tolerate");
       return !up && menu.action(t("Restart with an empty disk"), detail, restartStore(id, true), "", true);
@@ -247,7 +248,7 @@ export const storeCommands: readonly CommandDefinition[] = [
     complete: firstStore,
     print: (action, cluster) => action.case === "resumeStore" && `resume ${storeWord(action.value.storeId, cluster)}`,
     faultMenu: (menu, { id, up, paused }) =>
-      up && paused && menu.action(tc("a store", "Resume"), t("it continues where it stopped"), resumeStore(id)),
+      up && paused && common(menu.action(tc("a store", "Resume"), t("it continues where it stopped"), resumeStore(id))),
   },
   ...diskAndClockCommands,
 ];

@@ -1,6 +1,8 @@
 import type { Tab } from "./preferences.svelte";
 
-/** On a phone, the logs have a tab, too. */
-export function focusTab(tab: Tab | "logs" | undefined, options?: FocusOptions): void {
-  if (tab) document.getElementById(`tab-${tab}`)?.focus(options);
+/** If the tabs are not shown, the focus goes to the button that opens them. */
+export function focusTab(tab: Tab | undefined, options?: FocusOptions): void {
+  const ids = [`tab-${tab}`, "open-panel", "open-menu"];
+  const shown = ids.map((id) => document.getElementById(id)).find((element) => element !== null);
+  if (tab) shown?.focus(options);
 }

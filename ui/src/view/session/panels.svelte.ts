@@ -14,9 +14,10 @@ import { sharedSelection } from "./sharedSelection.svelte";
 export type Reference = "legend" | "commands";
 
 class Panels {
-  #wanted = $state<Tab>("events");
-  /** The tab to which closing the details returns. */
-  #before: Tab = "events";
+  /** null: none, so the panel is folded if it can be. */
+  #wanted = $state<Tab | null>(null);
+  /** What closing the details returns to. */
+  #before: Tab | null = null;
   reference = $state<Reference | null>(null);
   /** The name of the rule that Rules is about to bring into view. */
   rule = $state("");
@@ -48,11 +49,19 @@ class Panels {
   });
 
   /** undefined: a lesson has not introduced any. */
-  readonly tab: Tab | undefined = $derived(this.tabs.includes(this.#wanted) ? this.#wanted : this.tabs.at(0));
+  readonly tab: Tab | undefined = $derived(this.tabs.find((tab) => tab === this.#wanted) ?? this.tabs.at(0));
+
+  /** People come to a lesson, a live cluster or a recording for what its panel shows, so only the playground folds it. */
+  readonly canFold: boolean = $derived.by(() => {
+    const { ownsRun, card, title } = contributions.activity;
+    return (ownsRun === true || title === "") && !card;
+  });
+
+  readonly isFolded: boolean = $derived(this.canFold && this.#wanted === null);
 
   /** Called when the page has gone to another place. */
   reset(): void {
-    this.#before = "events";
+    this.#before = null;
     eventList.closeFilter();
     const { ownsRun, explanation, card } = contributions.activity;
     this.select(ownsRun ? preferences.tab : "events");
@@ -63,11 +72,11 @@ class Panels {
   }
 
   fitLogs({ enlarged }: PaneChoices): void {
-    this.logs = enlarged === "panel" ? "displaced" : "open";
+    this.logs = enlarged === "panel" && !this.isFolded ? "displaced" : "open";
   }
 
   /** Selects a tab. A phone goes on showing what it shows. */
-  select(tab: Tab): void {
+  select(tab: Tab | null): void {
     this.#wanted = tab;
     this.reference = null;
     if (tab !== "details") this.#before = tab;
@@ -77,6 +86,18 @@ class Panels {
     this.select(tab);
     this.sheet = "panel";
     this.requested = { pane: "panel" };
+  }
+
+  /** Shows a tab that the user has asked for by its name, also at the next visit. A search does not last that long. */
+  open(tab: Tab): void {
+    this.show(tab);
+    if (contributions.activity.ownsRun && tab !== "find") preferences.setTab(tab);
+  }
+
+  fold(): void {
+    this.select(null);
+    preferences.setTab(null);
+    if (this.logs === "displaced") this.logs = "open";
   }
 
   showStage(): void {

@@ -32,7 +32,7 @@ interface SavedPreferences {
   textSize?: TextSize;
   keysOff?: boolean;
   panels?: { more?: boolean };
-  tab?: Tab;
+  tab?: Tab | null;
   panes?: PaneChoices;
   panesBesideCard?: PaneChoices;
   eventGroups?: readonly EventGroup[];
@@ -72,8 +72,8 @@ class Preferences {
   reducedMotion = $state(false);
   /** The playback controls include those that are rarely used. */
   showsAllControls = $state(false);
-  /** The tab with which the playground opens. */
-  tab = $state<Tab>("events");
+  /** The tab with which the playground opens; null: its panel is folded. */
+  tab = $state<Tab | null>(null);
   panes = $state.raw<PaneChoices>({});
   panesBesideCard = $state.raw<PaneChoices>({});
   /** The types of events in the list; null for those that matter. */
@@ -86,7 +86,7 @@ class Preferences {
     if (before.textSize === "larger" || before.textSize === "largest") this.textSize = before.textSize;
     this.keysOff = before.keysOff === true;
     this.showsAllControls = before.panels?.more === true;
-    this.tab = tabNames.find((tab) => tab === before.tab) ?? "events";
+    this.tab = tabNames.find((tab) => tab === before.tab) ?? null;
     this.panes = readPanes(before.panes ?? {});
     this.panesBesideCard = readPanes(before.panesBesideCard ?? {});
     if (Array.isArray(before.eventGroups)) this.eventGroups = new Set(eventGroups.filter((g) => before.eventGroups!.includes(g)));
@@ -116,7 +116,7 @@ class Preferences {
     this.#save({ panels: { ...loadPreferences().panels, more } });
   }
 
-  setTab(tab: Tab): void {
+  setTab(tab: Tab | null): void {
     this.tab = tab;
     this.#save({ tab });
   }

@@ -7,7 +7,8 @@
 
 <script lang="ts">
   import type { ComponentProps } from "svelte";
-  import Menu, { type MenuItem } from "./Menu.svelte";
+  import Menu from "./Menu.svelte";
+  import type { MenuItem } from "./menuItem";
 
   interface Props extends Omit<ComponentProps<typeof Menu>, "items"> {
     items: (menus: Menus) => readonly MenuItem[];

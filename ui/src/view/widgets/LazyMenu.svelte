@@ -2,18 +2,19 @@
 <script lang="ts">
   import type { Menus } from "./CommandMenu.svelte";
   import LazyComponent from "./LazyComponent.svelte";
-  import type { MenuItem } from "./Menu.svelte";
+  import type { MenuItem } from "./menuItem";
 
   interface Props {
     title: string;
     items: (menus: Menus) => readonly MenuItem[];
     /** The box beside which the menu opens; null while it is closed. */
     anchor: DOMRect | null;
+    isBrief?: boolean;
     /** chosen: null if the menu is closed without a choice. The caller returns the focus to where it was. */
     onclose: (chosen: MenuItem | null) => void;
   }
 
-  const { title, items, anchor, onclose }: Props = $props();
+  const { title, items, anchor, isBrief, onclose }: Props = $props();
 
   /** A menu that has the focus takes the key itself. */
   function closeOnEscape(event: KeyboardEvent): void {
@@ -31,5 +32,5 @@
 <svelte:document onkeydown={closeOnEscape} onpointerdowncapture={closeOnOutsidePress} />
 
 <LazyComponent wanted={anchor !== null} load={() => import("./CommandMenu.svelte")}>
-  {#snippet children(Menu)}{#if anchor}<Menu {title} {items} {anchor} {onclose} />{/if}{/snippet}
+  {#snippet children(Menu)}{#if anchor}<Menu {title} {items} {anchor} {isBrief} {onclose} />{/if}{/snippet}
 </LazyComponent>

@@ -2,50 +2,51 @@
   An open menu of actions (WAI-ARIA menu pattern): arrow keys, Home, End and first letters move the focus. Escape and
   Tab close it. A submenu takes the menu's place.
 -->
-<script module lang="ts">
-  import { t } from "../../i18n";
-  import type { MenuAction } from "../../model/actions/membershipActions";
-
-  export interface MenuItem extends MenuAction {
-    /** Called instead of sending an action. */
-    readonly run?: () => void;
-  }
-
-  export function whyItem(run: () => void): MenuItem {
-    return { name: t("Why?"), detail: t("what has led to this"), refusal: "", action: null, run };
-  }
-</script>
-
 <script lang="ts">
   import { onMount, tick } from "svelte";
+  import { t } from "../../i18n";
+  import type { MenuItem } from "./menuItem";
 
   interface Props {
     title: string;
     items: readonly MenuItem[];
     /** The menu opens below this box, or above it if there is no room. */
     anchor: DOMRect;
+    /** It begins with only the common items, beside the box. Until the user moves into it, keys are the page's shortcuts. */
+    isBrief?: boolean;
     /** chosen: null if the menu is closed without a choice. The caller returns the focus to where it was. */
     onclose: (chosen: MenuItem | null) => void;
   }
 
-  const { title, items, anchor, onclose }: Props = $props();
+  const { title, items, anchor, isBrief = false, onclose }: Props = $props();
   const id = $props.id();
   const back: MenuItem = $derived({ name: t("Back"), detail: t("to all actions"), refusal: "", action: null });
 
   let menu: HTMLDivElement;
   let width = $state(0);
   let height = $state(0);
-  const left = $derived(Math.max(8, Math.min(anchor.left, innerWidth - width - 8)));
-  const top = $derived(anchor.bottom + height + 12 > innerHeight ? Math.max(8, anchor.top - height - 4) : anchor.bottom + 4);
+  const { left, top } = $derived.by(() => {
+    const inWindow = (at: number, size: number, room: number): number => Math.max(8, Math.min(at, room - size - 8));
+    const beside = [anchor.right + 6, anchor.left - width - 6].find((x) => x === inWindow(x, width, innerWidth));
+    if (isBrief && beside !== undefined) return { left: beside, top: inWindow(anchor.top, height, innerHeight) };
+    const top = anchor.bottom + height + 12 > innerHeight ? anchor.top - height - 4 : anchor.bottom + 4;
+    return { left: inWindow(anchor.left, width, innerWidth), top: Math.max(8, top) };
+  });
+
+  const more: MenuItem = $derived({ name: t("More actions"), detail: "", refusal: "", action: null, submenu: [] });
+  let hasAskedForMore = $state(false);
+  const showsFew = $derived(isBrief && !hasAskedForMore);
+  const topItems = $derived(showsFew ? [...items.filter(({ isCommon }) => isCommon), more] : items);
 
   /** The name of the item whose submenu is open; empty for the top level. */
   let openItem = $state("");
   const submenu = $derived(items.find((i) => i.name === openItem)?.submenu);
-  const shown = $derived<readonly MenuItem[]>(submenu ? [...submenu, back] : items);
+  const shown = $derived<readonly MenuItem[]>(submenu ? [...submenu, back] : topItems);
 
   onMount(() => {
     menu.showPopover();
-    focusItem("");
+    if (isBrief) menu.focus();
+    else focusItem("");
   });
 
   /** Focuses the first item if none has this name. */
@@ -67,12 +68,15 @@
 
   function choose(item: MenuItem): void {
     if (item.refusal) return;
-    if (item === back) void showSubmenu("");
+    hasAskedForMore ||= item === more;
+    if (item === back || item === more) void showSubmenu("");
     else if (item.submenu) void showSubmenu(item.name);
     else onclose(item);
   }
 
   function onkeydown(event: KeyboardEvent): void {
+    const isShortcut = event.key.length === 1 || ["ArrowLeft", "ArrowRight", "PageUp", "PageDown"].includes(event.key);
+    if (showsFew && event.target === menu && isShortcut) return onclose(null);
     const at = shown.findIndex((i) => i.name === (document.activeElement as HTMLElement).dataset.name);
     const focus = (index: number) => focusItem(shown.at(index % shown.length)?.name ?? "");
     switch (event.key) {
@@ -80,7 +84,7 @@
         focus(at + 1);
         break;
       case "ArrowUp":
-        focus(at - 1);
+        focus(Math.max(at, 0) - 1);
         break;
       case "Home":
         focus(0);
@@ -118,7 +122,8 @@
   bind:this={menu}
   bind:offsetWidth={width}
   bind:offsetHeight={height}
-  class="menu"
+  class={["menu", { few: showsFew }]}
+  data-passes-keys={showsFew || undefined}
   popover="manual"
   role="menu"
   tabindex="-1"
@@ -139,6 +144,7 @@
       aria-label={item.name}
       aria-describedby="{id}-{at}"
       aria-haspopup={item.submenu ? "menu" : undefined}
+      title={showsFew ? item.detail : undefined}
       data-name={item.name}
       onclick={() => choose(item)}
     >
@@ -175,6 +181,7 @@
 
   i {
     float: right;
+    margin-left: 0.6rem;
     color: var(--muted);
     font-style: normal;
   }
@@ -188,6 +195,16 @@
 
   .title {
     padding: 0.3rem 0.65rem;
+  }
+
+  /* The stage stays in view. */
+  .few {
+    min-width: 8rem;
+
+    .title,
+    button:not([aria-disabled]) small {
+      display: none;
+    }
   }
 
   .danger span {

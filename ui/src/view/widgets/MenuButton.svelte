@@ -1,18 +1,21 @@
 <!-- A button that opens a menu of actions. -->
 <script lang="ts">
+  import ChevronUp from "@lucide/svelte/icons/chevron-up";
   import Ellipsis from "@lucide/svelte/icons/ellipsis";
   import type { Menus } from "./CommandMenu.svelte";
   import LazyMenu from "./LazyMenu.svelte";
-  import type { MenuItem } from "./Menu.svelte";
+  import type { MenuItem } from "./menuItem";
 
   interface Props {
     /** The button's accessible name, and the menu's title. */
     label: string;
+    /** Otherwise it shows three dots. */
+    showsLabel?: boolean;
     items: (menus: Menus) => readonly MenuItem[];
     onchoose: (item: MenuItem) => void;
   }
 
-  const { label, items, onchoose }: Props = $props();
+  const { label, showsLabel = false, items, onchoose }: Props = $props();
   let button: HTMLButtonElement;
   /** The button's position while the menu is open. */
   let anchor = $state.raw<DOMRect | null>(null);
@@ -30,13 +33,17 @@
   }
 </script>
 
-<button bind:this={button} type="button" aria-label={label} aria-haspopup="menu" aria-expanded={anchor !== null} onclick={() => (anchor = anchor ? null : button.getBoundingClientRect())} {onkeydown}>
-  <Ellipsis aria-hidden="true" size="1.1rem" />
+<button bind:this={button} class={showsLabel ? "btn" : "dots"} type="button" aria-label={label} aria-haspopup="menu" aria-expanded={anchor !== null} onclick={() => (anchor = anchor ? null : button.getBoundingClientRect())} {onkeydown}>
+  {#if showsLabel}{label}<ChevronUp aria-hidden="true" />{:else}<Ellipsis aria-hidden="true" size="1.1rem" />{/if}
 </button>
 <LazyMenu title={label} {items} {anchor} onclose={close} />
 
 <style>
-  button {
+  .btn {
+    gap: 0.1rem;
+  }
+
+  .dots {
     display: grid;
     place-items: center;
     width: 2rem;
@@ -45,7 +52,7 @@
     color: var(--muted);
   }
 
-  button:hover {
+  .dots:hover {
     background: var(--hover);
     color: var(--text);
   }

@@ -13,7 +13,7 @@
   import { preferences } from "../../session/preferences.svelte";
   import { sharedSelection } from "../../session/sharedSelection.svelte";
   import Stage from "../../pictures/stage/Stage.svelte";
-  import type { MenuItem } from "../../widgets/Menu.svelte";
+  import type { MenuItem } from "../../widgets/menuItem";
   import { storeMenu } from "./slideActions";
 
   /** isMoving: the picture is on its way to a moment, and only pauses between the legs of that. */
@@ -27,7 +27,6 @@
   });
   const onSlide = {
     menuOf: (storeId: number): MenuItem[] => (other ? [] : storeMenu(storeId)),
-    pick: (storeId: number): boolean => extensions.handler("pick")?.(storeId) ?? false,
   };
 </script>
 
@@ -65,4 +64,5 @@
   isBare={!contributions.activity.guided}
   {hasChangesInTitle}
   {onSlide}
+  pick={extensions.handler("pick")}
 />

@@ -1,7 +1,7 @@
 /** What a lecturer can do by pointing. */
 import { create } from "@bufbuild/protobuf";
 import { t } from "../../../i18n";
-import { partition, propose, setLinks, type Action } from "../../../model/actions/builders";
+import { propose, setLinks, type Action } from "../../../model/actions/builders";
 import { cities } from "../../../model/command/keyForm";
 import { processActions } from "../../../model/command/menus";
 import { encodeText } from "../../../model/state/bytes";
@@ -9,14 +9,13 @@ import { changedLinks } from "../../../model/state/linkState";
 import { containsKey, listPeers } from "../../../model/state/regions";
 import { formatRequest } from "../../../model/state/requests";
 import { RaftCommandRequestSchema } from "../../../pb/raftcmdpb/v1/raftcmdpb_pb";
-import { PartitionKind } from "../../../pb/sessionpb/v1/fault_pb";
 import { Capability } from "../../../pb/sessionpb/v1/session_pb";
 import { contributions } from "../../session/contributions.svelte";
 import { onScreen } from "../../session/onScreen.svelte";
 import { sharedSelection } from "../../session/sharedSelection.svelte";
-import type { MenuItem } from "../../widgets/Menu.svelte";
+import { insideItem, type MenuItem } from "../../widgets/menuItem";
 
-const item = (name: string, detail: string, action: Action | null): MenuItem => ({ name, detail, action, refusal: "" });
+const item = (name: string, detail: string, action: Action): MenuItem => ({ name, detail, action, refusal: "" });
 
 /** Puts the city that has gone unused for longest, into the region that is shown. storeId 0: at its leader. */
 export function writeItem(storeId = 0): MenuItem {
@@ -44,12 +43,9 @@ export function storeMenu(storeId: number): MenuItem[] {
   const { cluster, regionId, can, nowMicros } = onScreen;
   const store = cluster.stores.find(({ id }) => id === storeId);
   if (!store || contributions.of("awaitDevices")?.includes(storeId)) return [];
-  const others = cluster.stores.flatMap(({ id }) => (id === storeId ? [] : id));
-  const cutOff = item(t("Cut off"), t("from all other stores"), partition(PartitionKind.SYMMETRIC, [[storeId], others]));
   return [
     ...processActions(cluster, store, regionId, can, nowMicros).filter(({ action }) => action),
-    ...(can(Capability.CHANGE_LINKS) && others.length > 0 ? [cutOff] : []),
     ...(can(Capability.PROPOSE) && store.up ? [writeItem(storeId)] : []),
-    { ...item(t("Look inside"), t("its event loop at this instant"), null), run: () => (sharedSelection.opened = storeId) },
+    insideItem(() => (sharedSelection.opened = storeId)),
   ];
 }

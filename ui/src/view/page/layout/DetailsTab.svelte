@@ -9,7 +9,7 @@
   import { arrangement } from "../../session/shell/arrangement.svelte";
   import { choose, controls } from "../../session/shell/controls.svelte";
   import LazyComponent from "../../widgets/LazyComponent.svelte";
-  import type { MenuItem } from "../../widgets/Menu.svelte";
+  import type { MenuItem } from "../../widgets/menuItem";
 
   const Details = $derived(contributions.activity.details);
   const hasSelection = $derived(!Details && sharedSelection.selected.kind !== "none");

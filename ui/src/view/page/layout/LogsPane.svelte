@@ -1,29 +1,26 @@
-<!-- The log table of the cluster on the stage, and the questions that are about logs. -->
+<!-- The log table of the cluster on the stage. -->
 <script lang="ts">
   import ChevronDown from "@lucide/svelte/icons/chevron-down";
   import ChevronRight from "@lucide/svelte/icons/chevron-right";
   import { t, tc } from "../../../i18n";
   import { changedEntries, readRecent } from "../../../model/eventLog/recent";
   import { resolveEntry } from "../../../model/eventLog/resolveSelection";
-  import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import { contributions } from "../../session/contributions.svelte";
-  import { dialogs } from "../../session/dialogs.svelte";
-  import { extensions } from "../../session/extensions";
   import { onScreen } from "../../session/onScreen.svelte";
-  import { panels } from "../../session/panels.svelte";
   import { sharedSelection } from "../../session/sharedSelection.svelte";
   import { stepping } from "../../session/stepping.svelte";
   import { arrangement } from "../../session/shell/arrangement.svelte";
   import { selectOnStage } from "../../session/shell/controls.svelte";
   import LazyComponent from "../../widgets/LazyComponent.svelte";
+  import { enterLogs } from "./enterLogs";
   import PaneButtons from "./PaneButtons.svelte";
 
   const { activity, focus } = $derived(contributions);
   const compared = $derived(contributions.of("compared"));
   const hasGivenLogs = $derived(Boolean(onScreen.config?.givenLogs.length) && !compared);
   const isStacked = $derived(arrangement.form === "stacked");
-  /** A lesson on a phone needs every line for its picture. */
-  const hasHead = $derived(!(isStacked && activity.guided));
+  /** A phone needs every line for its stage. */
+  const hasHead = $derived(!(isStacked && activity.guided) && !arrangement.hasLogStrip);
   const isOpen = $derived(arrangement.showsLogs || !hasHead);
   const Chevron = $derived(isOpen ? ChevronDown : ChevronRight);
   let height = $state(0);
@@ -35,44 +32,14 @@
     if (onScreen.playing || stepping.isMoving || activity.isSampled || contributions.isAsking) return undefined;
     return changedEntries(readRecent(onScreen.eventLog, onScreen.cluster, onScreen.regionId));
   });
-
-  function enterLogs(fromStage: boolean): void {
-    const { config, hello } = onScreen;
-    // Faults, clients and the number of stores belong to the run that ends.
-    const settings = config && hello?.configDefault && { ...hello.configDefault, seed: config.seed, raft: config.raft, bugs: config.bugs };
-    if (!extensions.isHeld()) dialogs.givenLogs = { fromStage, settings: settings ?? undefined };
-  }
 </script>
 
-<section id="logs-pane" class={["logs-pane", { open: isOpen }]} aria-label={tc("of Raft", "Logs")}>
+<section id="logs-pane" class={["logs-pane", { open: isOpen, strip: arrangement.hasLogStrip }]} aria-label={tc("of Raft", "Logs")}>
   {#if hasHead}
     <div class="head">
       <button class="quiet title" type="button" aria-expanded={isOpen} onclick={() => arrangement.toggleLogs()}>
         <Chevron aria-hidden="true" />{tc("of Raft", "Logs")}
       </button>
-      {#if activity.ownsRun}
-        <button
-          class="quiet"
-          type="button"
-          title={t("Start from logs of your own, or from a figure of the paper")}
-          aria-haspopup="dialog"
-          disabled={!onScreen.can(Capability.RESET)}
-          onclick={() => enterLogs(false)}
-        >
-          {t("Enter logs")}
-        </button>
-      {/if}
-      {#if !activity.card}
-        <button
-          class="quiet"
-          type="button"
-          title={t("Who could lead now, and what would survive if stores were lost")}
-          disabled={!onScreen.region}
-          onclick={() => panels.inspect(sharedSelection.selected, "quorum")}
-        >
-          {t("Quorum")}
-        </button>
-      {/if}
       <PaneButtons pane="logs" label={t("Enlarge the logs")} />
     </div>
   {/if}
@@ -126,6 +93,7 @@
     contain: strict;
   }
 
+  .strip,
   :global(.stacked) section {
     border-top: 1px solid var(--line);
   }

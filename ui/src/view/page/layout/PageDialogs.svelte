@@ -25,3 +25,6 @@
 <LazyComponent stays wanted={dialogs.timeoutStoreId > 0} load={() => import("../../playground/cluster/ElectionTimeoutDialog.svelte")} />
 <LazyComponent stays wanted={dialogs.keyTable} load={() => import("../../playground/keys/KeyTableDialog.svelte")} />
 <LazyComponent stays wanted={dialogs.files} load={() => import("../../live/OpenRecordingDialog.svelte")} />
+<LazyComponent stays wanted={dialogs.search} load={() => import("../actions/SearchDialog.svelte")} />
+<LazyComponent stays wanted={dialogs.joinStore} load={() => import("../../playground/cluster/JoinStoreDialog.svelte")} />
+<LazyComponent stays wanted={dialogs.confirm !== null} load={() => import("../../session/shell/ConfirmDialog.svelte")} />

@@ -19,7 +19,7 @@
   }
 </script>
 
-{#if arrangement.form === "columns"}
+{#if arrangement.form === "columns" && (arrangement.showsPanel || paneSizes.isChanged)}
   {#if isUpper && paneSizes.isChanged}
     <button class="quiet" type="button" onclick={reset}>{t("Reset sizes")}</button>
   {/if}

@@ -58,13 +58,13 @@
 {/if}
 {#if hasLogs && hasColumns}<LogsPane />{/if}
 {#if hasPanel}<TabPanel />{/if}
-{#if arrangement.hasSheets && arrangement.showsLogs}<LogsPane />{/if}
+{#if arrangement.hasSheets && (arrangement.showsLogs || arrangement.hasLogStrip)}<LogsPane />{/if}
 {#if hasLogs || hasPanel}
   <LazyComponent wanted={hasColumns} load={() => import("./Divider.svelte")}>
     {#snippet children(Divider)}
       <section class="dividers" aria-label={t("Dividers")}>
         <Divider of="side" label={t("Width of the stage")} />
-        {#if hasLogs && hasPanel && arrangement.showsLogs}
+        {#if hasLogs && hasPanel && arrangement.showsLogs && arrangement.showsPanel}
           <Divider of="logs" label={t("Height of the logs")} />
         {/if}
       </section>

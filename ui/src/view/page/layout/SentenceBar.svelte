@@ -1,7 +1,9 @@
 <!-- The line above the stage. Its height is fixed, so a long sentence gets a smaller font. -->
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
+  import { flushSync } from "svelte";
   import { t } from "../../../i18n";
+  import { activeFaults } from "../../playground/cluster/faults.svelte";
   import { contributions } from "../../session/contributions.svelte";
   import { focusTab } from "../../session/focusTab";
   import { onScreen } from "../../session/onScreen.svelte";
@@ -11,11 +13,12 @@
   import LazyComponent from "../../widgets/LazyComponent.svelte";
 
   const Headline = $derived(stepping.replacesHeadline ? undefined : contributions.of("headline"));
+  const hasRemedies = $derived(activeFaults.list.length > 0 && panels.tabs.includes("faults") && !arrangement.isStageCovered);
 
-  /** The button disappears, so the focus goes to the tab that was open. */
+  /** The button disappears, so the focus goes to the menu that opens the panels. */
   function closeSheet(): void {
-    focusTab(arrangement.showsLogs ? "logs" : panels.tab);
-    panels.showStage();
+    flushSync(() => panels.showStage());
+    focusTab(panels.tab);
   }
 </script>
 
@@ -26,20 +29,25 @@
     <Headline />
     <LazyComponent wanted={!Headline} load={() => import("./StageSentence.svelte")} />
   </div>
+  <div class="remedies">
+    <LazyComponent wanted={hasRemedies} load={() => import("../../playground/cluster/Remedies.svelte")} />
+  </div>
   <div class="links">
-    {#if arrangement.isStageCovered}
+    {#if arrangement.hasSheets && panels.sheet}
       <button class="btn" type="button" onclick={closeSheet}>
         <X aria-hidden="true" />{t("Close")}
       </button>
     {:else}
-      <button
-        class="quiet"
-        type="button"
-        aria-expanded={arrangement.reference === "legend"}
-        onclick={() => arrangement.toggleReference("legend")}
-      >
-        {t("Legend")}
-      </button>
+      {#if !arrangement.hasSheets}
+        <button
+          class="quiet"
+          type="button"
+          aria-expanded={arrangement.reference === "legend"}
+          onclick={() => arrangement.toggleReference("legend")}
+        >
+          {t("Legend")}
+        </button>
+      {/if}
       {#if onScreen.regions.length > 1}
         <span class="muted">{t("Region {region}", { region: onScreen.regionId })}</span>
       {/if}
@@ -65,6 +73,12 @@
     line-height: 1.2;
     overflow-wrap: anywhere;
     outline-offset: -2px;
+  }
+
+  .remedies {
+    display: flex;
+    align-items: center;
+    gap: 0.3rem;
   }
 
   .links {

@@ -9,8 +9,10 @@
   import { commands } from "../../session/commands";
   import { contributions } from "../../session/contributions.svelte";
   import { dialogs } from "../../session/dialogs.svelte";
+  import { extensions } from "../../session/extensions";
   import { onScreen } from "../../session/onScreen.svelte";
   import { panels } from "../../session/panels.svelte";
+  import { playback } from "../../session/playback";
   import { speedIndexDefault } from "../../session/playbackSpeeds";
   import { preferences } from "../../session/preferences.svelte";
   import { sharedSelection } from "../../session/sharedSelection.svelte";
@@ -29,9 +31,14 @@
     void commands.act(action, beganOnStage ? "this" : undefined);
   }
 
-  /** On a phone, the details would take the stage away from under its menu. */
+  const canAct = $derived([Capability.CRASH_STORES, Capability.CHANGE_LINKS, Capability.CONTROL_MESSAGES].some(onScreen.can));
+  /** In a step of a lesson that takes no commands, a click only selects. */
+  const offersActions = $derived(canAct && arrangement.layout !== "opening" && contributions.shows("commands"));
+
+  /** A panel that is open beside the stage follows the selection. A message is stopped, or it would arrive before the user has chosen. */
   function selectForMenu(of: Selection): void {
-    if (arrangement.form === "columns" && of.kind !== "store") selectOnStage(of);
+    if (of.kind === "message" && onScreen.playing && activity.ownsRun && !contributions.of("follows")) playback.pause();
+    if (arrangement.form === "columns" && arrangement.showsPanel) selectOnStage(of);
     else sharedSelection.select(of);
   }
 </script>
@@ -45,6 +52,8 @@
   selection={sharedSelection.selected}
   onselect={selectOnStage}
   onmenu={selectForMenu}
+  {offersActions}
+  pick={extensions.handler("pick")}
   hovered={sharedSelection.hovered}
   onhover={(s) => sharedSelection.hover(s)}
   violatingStores={contributions.shows("checks") ? violatingStores() : []}
@@ -78,5 +87,6 @@
   isBare={onScreen.isInferred}
   {overlay}
   onopen={onScreen.isInferred ? undefined : (storeId) => (sharedSelection.opened = storeId)}
+  ondetails={contributions.shows("details") ? (of) => panels.inspect(of) : undefined}
   onwhy={(about) => panels.inspect(about, "why")}
 />

@@ -4,8 +4,9 @@
   import { fromCore, t } from "../../../i18n";
   import { messagesOfRegion } from "../../../model/state/regions";
   import { toSentence } from "../../../model/words/format";
+  import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import CommandPanel from "../../playground/clients/CommandPanel.svelte";
-  import ClusterButtons from "../../playground/cluster/ClusterButtons.svelte";
+  import ClusterMenu from "../../playground/cluster/ClusterMenu.svelte";
   import { contributions } from "../../session/contributions.svelte";
   import { onScreen } from "../../session/onScreen.svelte";
   import { sharedSelection } from "../../session/sharedSelection.svelte";
@@ -56,8 +57,14 @@
   {#if hidden}
     <p class="hidden-note muted">{toSentence(fromCore(hidden))}</p>
   {:else if contributions.shows("commands")}
-    <CommandPanel bind:this={controls.commandPanel} brief={arrangement.layout === "opening"}>
-      {#if isPlayground}<ClusterButtons />{/if}
+    <CommandPanel bind:this={controls.commandPanel}>
+      {#if isPlayground}
+        <ClusterMenu />
+      {:else if arrangement.layout === "lesson" && !onScreen.lacks(Capability.READ)}
+        <button class="quiet" type="button" aria-expanded={arrangement.reference === "commands"} onclick={() => arrangement.toggleReference("commands")}>
+          {t("Commands")}
+        </button>
+      {/if}
     </CommandPanel>
   {/if}
 </main>

@@ -1,5 +1,7 @@
 <!-- The panel for everything but the stage and the logs. Only the selected tab exists. -->
 <script lang="ts">
+  import ChevronDown from "@lucide/svelte/icons/chevron-down";
+  import ChevronUp from "@lucide/svelte/icons/chevron-up";
   import { untrack } from "svelte";
   import { t } from "../../../i18n";
   import { contributions } from "../../session/contributions.svelte";
@@ -30,16 +32,27 @@
   });
 </script>
 
-<aside class="tab-panel" aria-label={t("Panel")}>
-  <div class="tabs" bind:offsetHeight={arrangement.tabsHeight}>
-    <TabList />
-    <PaneButtons pane="panel" label={t("Enlarge the panel")} />
-  </div>
+<aside class={["tab-panel", { folded: panels.isFolded }]} aria-label={t("Panel")}>
+  {#if arrangement.showsPanel}
+    <div class="tabs" bind:offsetHeight={arrangement.tabsHeight}>
+      <TabList />
+      <PaneButtons pane="panel" label={t("Enlarge the panel")} />
+      {#if panels.canFold && !arrangement.hasSheets}
+        <button class="quiet" type="button" aria-label={t("Close the panel")} title={t("Close the panel")} onclick={() => panels.fold()}>
+          <ChevronDown aria-hidden="true" />
+        </button>
+      {/if}
+    </div>
+  {:else if !arrangement.hasSheets}
+    <button id="open-panel" class="quiet opener" type="button" onclick={() => panels.open("events")}>
+      <ChevronUp aria-hidden="true" />{t("Events, details, rules and more")}
+    </button>
+  {/if}
   <div
     id="tab-content"
     class="tab-content"
     role="tabpanel"
-    aria-labelledby="tab-{panels.tab}"
+    aria-labelledby={tab && `tab-${tab}`}
     tabindex="0"
     hidden={!tab}
     bind:this={content}
@@ -63,6 +76,17 @@
   aside {
     display: flex;
     flex-direction: column;
+    background: var(--panel);
+  }
+
+  .opener {
+    justify-content: start;
+    min-height: 2.7rem;
+    padding-inline: 0.7rem;
+    border-top: 1px solid var(--line);
+    border-radius: 0;
+    color: var(--text);
+    font-weight: 600;
   }
 
   .tabs {
@@ -74,7 +98,7 @@
   }
 
   :global(.sheets) .tabs {
-    padding: 0 0 env(safe-area-inset-bottom);
+    padding: 0;
     border-bottom: 0;
   }
 

@@ -1,18 +1,15 @@
-<!-- Chooses what the page shows: lessons, a simulation, a live cluster, or logs and recordings. -->
+<!-- The three uses of the page: the playground, lessons, and a live cluster. -->
 <script lang="ts">
   import { t } from "../../../i18n";
   import { formatRoute, lessonRoute, ownRun, type Route } from "../../../model/navigation/route";
   import { isStaticSite } from "../../../source/staticSite";
   import { router } from "../../session/navigation/router.svelte";
   import { contributions } from "../../session/contributions.svelte";
-  import { dialogs } from "../../session/dialogs.svelte";
-  import { extensions } from "../../session/extensions";
 
   const places = $derived([
+    { kind: "playground", name: t("Playground"), open: () => go(shown === "playground" ? ownRun : router.playground) },
     { kind: "learn", name: t("Learn"), open: () => go(lessonRoute()) },
-    { kind: "playground", name: t("Simulation"), open: () => go(shown === "playground" ? ownRun : router.playground) },
     { kind: "live", name: t("Live cluster"), open: () => shown !== "live" && go({ kind: "live" }) },
-    { kind: "recording", name: t("Explain logs"), open: () => (dialogs.files = !extensions.isHeld()) },
   ].filter(({ kind }) => kind !== "live" || !isStaticSite));
   const shown = $derived(router.route.kind === "class" ? "live" : router.route.kind);
 
@@ -53,6 +50,7 @@
   }
 
   :global([popover]) .modes {
-    flex-direction: column;
+    display: grid;
+    grid-auto-flow: column;
   }
 </style>

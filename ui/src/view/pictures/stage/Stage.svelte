@@ -24,7 +24,7 @@
   import { findVoterSets } from "../../../model/decisions/voterSets";
   import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import LazyComponent from "../../widgets/LazyComponent.svelte";
-  import type { MenuItem } from "../../widgets/Menu.svelte";
+  import type { MenuItem } from "../../widgets/menuItem";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
   import ClientFigure from "./client/ClientFigure.svelte";
   import LinkLayer from "./links/LinkLayer.svelte";
@@ -62,6 +62,10 @@
     onselect: (selection: Selection) => void;
     /** The menu of something opens. Without this, that calls onselect. */
     onmenu?: (of: Selection) => void;
+    /** A click on a store or a message offers its common actions. Otherwise it calls onselect. */
+    offersActions?: boolean;
+    /** Reports whether it has taken a click on a store, as the answer to a question. */
+    pick?: (storeId: number) => boolean;
     hovered: Selection;
     onhover: (selection: Selection) => void;
     /** Stores that a violation names. */
@@ -119,14 +123,15 @@
     /** Without these, the menus offer neither "Look inside" nor "Why?". */
     onopen?: (storeId: number) => void;
     onwhy?: (about: Selection) => void;
+    ondetails?: (of: Selection) => void;
     /** A caption and the logs say what the client and the values would, so these are left out, unless the logs are compacted. */
     isBare?: boolean;
     /** A title above the stage names the changed rules already. */
     hasChangesInTitle?: boolean;
     /** Draws on top of stores and messages. */
     overlay?: Component<{ curves: LinkCurves; placements: ReadonlyMap<number, Point>; edge: number }>;
-    /** On a slide, figures are closer together, and only stores are controls. A click opens this menu, unless it answers a question. */
-    onSlide?: { menuOf(storeId: number): readonly MenuItem[]; pick(storeId: number): boolean };
+    /** On a slide, figures are closer together, and only stores are controls. A click opens this menu. */
+    onSlide?: { menuOf(storeId: number): readonly MenuItem[] };
   }
   let {
     cluster,
@@ -136,6 +141,8 @@
     selection,
     onselect,
     onmenu = onselect,
+    offersActions = false,
+    pick,
     hovered: hoveredRaw,
     onhover,
     violatingStores = [],
@@ -168,6 +175,7 @@
     onclient,
     onopen,
     onwhy,
+    ondetails,
     isBare = false,
     hasChangesInTitle = false,
     overlay: Overlay,
@@ -300,6 +308,13 @@
     // Nothing can be done to another program, and nothing more be asked about it.
     if (!stores[0]?.inferred) menu?.open(of, title, { x, y });
   };
+  function onclickFigure(of: Selection, title: string): void {
+    if (of.kind === "store" && pick?.(of.id)) return;
+    if (onSlide) return openMenu(of, title, -1, -1);
+    if (!offersActions) return onselect(of);
+    onmenu(of);
+    menu?.openBrief(of, title);
+  }
   const allowsTooltip = $derived(!menu?.isOpen() && !onSlide && !(hidesCommits && pointed.kind === "store"));
 
   const followCommand = () => client.operation && onselect({ kind: "operation", id: client.operation.id });
@@ -376,11 +391,10 @@
       {owners}
       {id}
       stage={element}
-      {onselect}
+      onclick={onclickFigure}
       onpoint={pointAt}
       {onhover}
       {onopen}
-      opensMenu={onSlide && ((storeId) => !onSlide.pick(storeId))}
       onmenu={openMenu}
     />
 
@@ -419,7 +433,7 @@
       {selection}
       {hovered}
       stage={element}
-      {onselect}
+      onclick={onclickFigure}
       onpoint={pointAt}
       onmenu={openMenu}
     />
@@ -453,6 +467,7 @@
         {height}
         {zoom}
         {small}
+        isReal={!can(Capability.EXPORT_RUN)}
         {lineStart}
         bind:panelHeight={toolHeight}
         onaction={(action) => onaction(action, lineStart !== null)}
@@ -474,6 +489,7 @@
     itemsOfStore={onSlide?.menuOf}
     {onopen}
     {onwhy}
+    {ondetails}
     onclose={() => (pointed = noSelection)}
     {onchoose}
   />

@@ -8,7 +8,7 @@
   import type { Cluster, Message } from "../../../model/state/state";
   import type { Menus } from "../../widgets/CommandMenu.svelte";
   import LazyMenu from "../../widgets/LazyMenu.svelte";
-  import { whyItem, type MenuItem } from "../../widgets/Menu.svelte";
+  import { insideItem, runItem, whyItem, type MenuItem } from "../../widgets/menuItem";
   import type { Point } from "./layout/geometry";
   import { findElement } from "./layout/stageElements";
   import { linkMidpoint, type StageLink } from "./links/linkAppearance";
@@ -28,6 +28,7 @@
     itemsOfStore?: (storeId: number) => readonly MenuItem[];
     onopen?: (storeId: number) => void;
     onwhy?: (about: Selection) => void;
+    ondetails?: (of: Selection) => void;
     /** The focus is back on the item, or on the stage if the item is gone. */
     onclose: () => void;
     onchoose: (action: MenuAction) => void;
@@ -45,6 +46,7 @@
     itemsOfStore,
     onopen,
     onwhy,
+    ondetails,
     onclose,
     onchoose,
   }: Props = $props();
@@ -52,7 +54,14 @@
   /** A click this close to an item still counts as one on it. */
   const nearPixels = 4;
 
-  let menu = $state.raw<{ of: Selection; title: string; anchor: DOMRect; opener: HTMLElement | SVGElement | null } | null>(null);
+  interface OpenMenu {
+    readonly of: Selection;
+    readonly title: string;
+    readonly anchor: DOMRect;
+    readonly opener: HTMLElement | SVGElement | null;
+    readonly isBrief?: boolean;
+  }
+  let menu = $state.raw<OpenMenu | null>(null);
 
   export const isOpen = (): boolean => menu !== null;
 
@@ -61,6 +70,14 @@
     const opener = findElement(stage, of);
     const { x, y } = opener ? chooseAnchor(of, opener.getBoundingClientRect(), pointer) : pointer;
     menu = { of, title, anchor: new DOMRect(x, y), opener };
+  }
+
+  /** Offers only the common actions, beside the item. */
+  export function openBrief(of: Selection, title: string): void {
+    const opener = findElement(stage, of);
+    // The glow around a leader is no part of it.
+    const body = opener?.querySelector("circle.body") ?? opener;
+    if (body) menu = { of, title, anchor: body.getBoundingClientRect(), opener, isBrief: true };
   }
 
   /** The menu appears at the pointer. A key gives a point outside the window, and the menu then appears at the item. */
@@ -93,11 +110,12 @@
   });
 
   function listQuestions(of: Selection): MenuItem[] {
-    if (of.kind === "link" || !onwhy) return [];
-    const why = whyItem(() => onwhy(of));
-    if (of.kind !== "store" || !onopen) return [why];
-    const detail = t("its event loop at this instant");
-    return [{ name: t("Look inside"), detail, refusal: "", action: null, run: () => onopen(of.id) }, why];
+    if (of.kind === "link") return [];
+    return [
+      ...(onopen && of.kind === "store" ? [insideItem(() => onopen(of.id))] : []),
+      ...(ondetails ? [{ ...runItem(t("Details"), t("all that is known about it"), () => ondetails(of)), isCommon: true }] : []),
+      ...(onwhy ? [whyItem(() => onwhy(of))] : []),
+    ];
   }
 
   function listItems({ menuActions }: Menus): readonly MenuItem[] {
@@ -107,4 +125,4 @@
   }
 </script>
 
-<LazyMenu title={menu?.title ?? ""} items={listItems} anchor={menu?.anchor ?? null} onclose={close} />
+<LazyMenu title={menu?.title ?? ""} items={listItems} anchor={menu?.anchor ?? null} isBrief={menu?.isBrief} onclose={close} />

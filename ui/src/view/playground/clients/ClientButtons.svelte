@@ -1,4 +1,4 @@
-<!-- Writing, reading and finding keys without typing. -->
+<!-- Writing and reading without typing. -->
 <script module lang="ts">
   import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import { contributions } from "../../session/contributions.svelte";
@@ -25,15 +25,3 @@
 <button class="btn" type="button" title={t("Read a value")} aria-haspopup="dialog" {disabled} onclick={() => (dialogs.send = "get")}>
   {tc("a key", "Read")}
 </button>
-{#if !onScreen.lacks(Capability.GET_KEYS)}
-  <button
-    class="btn"
-    type="button"
-    title={t("Find, change and delete keys")}
-    aria-haspopup="dialog"
-    {disabled}
-    onclick={() => (dialogs.keyTable = true)}
-  >
-    {t("Keys")}
-  </button>
-{/if}

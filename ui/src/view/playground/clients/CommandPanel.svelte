@@ -38,12 +38,10 @@
   import ResponseList from "./ResponseList.svelte";
 
   interface Props {
-    /** Leave out the list of commands, for which there is no room. */
-    brief?: boolean;
-    /** More buttons, beside the command line. */
+    /** What stands beside the command line. */
     children: Snippet;
   }
-  const { brief = false, children }: Props = $props();
+  const { children }: Props = $props();
 
   let line = $state("");
   let error = $state("");
@@ -128,9 +126,10 @@
   }
 
   /** Starts a command for the user to complete. */
-  export function beginCommand(text: string): void {
+  export function beginCommand(text: string, hint = ""): void {
     edit((begun = text));
-    error = confirmation = "";
+    error = "";
+    confirmation = hint;
     takeFocus(input);
   }
 
@@ -345,7 +344,7 @@
   <Rich message={msg("Press Enter to send {command}")}>{#snippet command()}<button translate="no" class="as-link mono" type="button" onclick={takeOffer}>{offer}</button>{/snippet}</Rich>
 {/snippet}
 
-<section aria-label={t("Client")} class={{ guided: contributions.activity.guided }}>
+<section aria-label={t("Client")} class={["client", { guided: contributions.activity.guided }]}>
   <div class={["row", { several: severalRegions }]} style:--digits={String(target.regionId).length}>
     <form
       onsubmit={(event) => {
@@ -384,10 +383,7 @@
         >
       </div>
     </form>
-    <div class="more">{@render children()}</div>
-    {#if !onScreen.lacks(Capability.READ) && !brief}
-      <button class="quiet" type="button" aria-expanded={listsCommands} onclick={() => arrangement.toggleReference("commands")}>{t("Commands")}</button>
-    {/if}
+    {@render children()}
   </div>
   <ReplyRow {error}>
     {#if error}
@@ -425,8 +421,7 @@
   }
 
   .row,
-  form,
-  .more {
+  form {
     display: flex;
     align-items: center;
     gap: 0.15rem 0.3rem;
@@ -438,8 +433,7 @@
   }
 
   .row {
-    flex-wrap: wrap;
-    padding: 0 0.2rem 0.3rem 0.5rem;
+    padding: 0 0.5rem 0.3rem;
   }
 
   form {
@@ -492,33 +486,14 @@
     grid-column-end: -1;
   }
 
-  /* The other buttons have a row of their own. */
-  @container client (max-width: 58rem) {
-    .row:has(.more > :global(*)) {
-      column-gap: 0;
-      padding: 0 0.25rem 0.15rem;
-
-      form {
-        flex-basis: 100%;
-      }
-
-      .more {
-        flex: 1 1 50%;
-        flex-wrap: wrap;
-        gap: 0.15rem;
-      }
-    }
-
-    .more > :global(.btn) {
-      flex: auto;
-      padding-inline: 0.15rem;
-      font-size: 0.925rem;
-    }
-  }
-
-  /* With larger text, another row of buttons would leave a phone no stage. */
+  /* With larger text, the buttons would leave a phone no command line. */
   @media (max-width: 480px) {
+    .row {
+      padding: 0 0.25rem 0.15rem;
+    }
+
     .row :global(:is(.btn, .quiet)) {
+      padding-inline: 0.3rem;
       font-size: 12px;
     }
   }

@@ -82,7 +82,12 @@
     line-height: 1.2;
   }
 
-  /* A long refusal and the earlier answers reach into the stage. */
+  /* A long refusal reaches into the stage. The earlier answers stay open for longer, so the stage makes room for them. */
+  .replies:has(> .answers > :global([aria-expanded="true"])) {
+    height: auto;
+    min-height: var(--replies-height);
+  }
+
   .refuses,
   .answers:has(> :global([aria-expanded="true"])) {
     max-height: 25dvh;

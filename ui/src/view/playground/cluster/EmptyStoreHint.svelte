@@ -10,7 +10,7 @@
   import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import { chosenRun } from "../../session/chosenRun.svelte";
   import { onScreen } from "../../session/onScreen.svelte";
-  import type { MenuItem } from "../../widgets/Menu.svelte";
+  import type { MenuItem } from "../../widgets/menuItem";
 
   interface Props {
     onchoose: (item: MenuItem) => void;

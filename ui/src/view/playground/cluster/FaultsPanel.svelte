@@ -1,6 +1,5 @@
 <!-- The active faults, each with a button that repairs it. -->
 <script lang="ts">
-  import { MediaQuery } from "svelte/reactivity";
   import { t, tn } from "../../../i18n";
   import type { Fault } from "../../../model/actions/activeFaults";
   import { refusalReason } from "../../../model/actions/capabilities";
@@ -10,18 +9,12 @@
   import { activeFaults, canRepair, repair } from "./faults.svelte";
 
   const shownMax = 20;
-  /** Touch screens need other instructions than a mouse. */
-  const touchScreen = new MediaQuery("(pointer: coarse)");
-  const touch = $derived(touchScreen.current);
   /** Instructions for the faults that this source supports. */
   const instructions = $derived.by(() => {
-    const links = !onScreen.lacks(Capability.CHANGE_LINKS);
-    const stores = !onScreen.lacks(Capability.CRASH_STORES);
-    const messages = !onScreen.lacks(Capability.CONTROL_MESSAGES);
-    if (!stores) return touch ? t("Tap a link to cause a fault.") : t("Click a link to cause a fault.");
-    if (!links) return touch ? t("Press and hold a store to cause a fault.") : t("Right-click a store to cause a fault.");
-    if (!messages) return touch ? t("Tap a link, or press and hold a store to cause a fault.") : t("Click a link, or right-click a store to cause a fault.");
-    return touch ? t("Tap a link, or press and hold a store or a message to cause a fault.") : t("Click a link, or right-click a store or a message to cause a fault.");
+    if (onScreen.lacks(Capability.CRASH_STORES)) return t("Choose a link on the stage to cause a fault.");
+    if (onScreen.lacks(Capability.CHANGE_LINKS)) return t("Choose a store on the stage to cause a fault.");
+    if (onScreen.lacks(Capability.CONTROL_MESSAGES)) return t("Choose a store or a link on the stage to cause a fault.");
+    return t("Choose a store, a link or a message on the stage to cause a fault.");
   });
   const faults = $derived(activeFaults.list);
 

@@ -1,20 +1,16 @@
 <!-- The command that adds a store to a cluster which runs elsewhere. -->
 <script lang="ts">
   import { t } from "../../../i18n";
-  import { isOnOneMachine, joinCommand } from "../../../model/actions/joinCommand";
-  import type { LiveStore } from "../../../pb/sessionpb/v1/session_pb";
+  import { isOnOneMachine, joinableStores, joinCommand } from "../../../model/actions/joinCommand";
+  import { dialogs } from "../../session/dialogs.svelte";
+  import { onScreen } from "../../session/onScreen.svelte";
   import Dialog from "../../widgets/Dialog.svelte";
   import WholeFlags from "../../widgets/WholeFlags.svelte";
 
-  interface Props {
-    open: boolean;
-    stores: readonly LiveStore[];
-  }
-
-  let { open = $bindable(), stores }: Props = $props();
+  const stores = $derived(joinableStores(onScreen.hello, false) ?? []);
 </script>
 
-<Dialog bind:open title={t("Add store")}>
+<Dialog bind:open={dialogs.joinStore} title={t("Add store")}>
   <p>
     {isOnOneMachine(stores)
       ? t("This page cannot start the stores of this cluster. Run this command on the machine that has them:")
@@ -24,7 +20,7 @@
   <p class="muted">
     {t("Add the flags for TLS, tokens and timing that the other stores have. The new store then appears here, without a replica at first.")}
   </p>
-  <div class="button-row end"><button class="btn primary" type="button" onclick={() => (open = false)}>{t("Close")}</button></div>
+  <div class="button-row end"><button class="btn primary" type="button" onclick={() => (dialogs.joinStore = false)}>{t("Close")}</button></div>
 </Dialog>
 
 <style>

@@ -14,7 +14,7 @@
   import { panels } from "../../session/panels.svelte";
   import { sharedSelection } from "../../session/sharedSelection.svelte";
   import type { Menus } from "../../widgets/CommandMenu.svelte";
-  import { whyItem, type MenuItem } from "../../widgets/Menu.svelte";
+  import { whyItem, type MenuItem } from "../../widgets/menuItem";
   import MenuButton from "../../widgets/MenuButton.svelte";
   import RoleMark from "../../pictures/stage/stores/RoleMark.svelte";
 

@@ -20,7 +20,7 @@
   import { sharedSelection } from "../../session/sharedSelection.svelte";
   import Stage from "../../pictures/stage/Stage.svelte";
   import { stepping } from "../../session/stepping.svelte";
-  import type { MenuItem } from "../../widgets/Menu.svelte";
+  import type { MenuItem } from "../../widgets/menuItem";
   import { comparison } from "./comparison.svelte";
 
   const { onchoose }: { onchoose: (item: MenuItem, inRun: RunChoice) => void } = $props();

@@ -1,7 +1,7 @@
 <!-- What can be done to the selected thing. It comes first, because a phone shows only the top of the details. -->
 <script lang="ts">
   import type { Snippet } from "svelte";
-  import type { MenuItem } from "../../widgets/Menu.svelte";
+  import type { MenuItem } from "../../widgets/menuItem";
 
   interface Props {
     actions: readonly MenuItem[];

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { untrack } from "svelte";
+  import { flushSync, untrack } from "svelte";
   import { msg, t, tc } from "../../../i18n";
   import { MomentList } from "../../../model/words/moments/momentList";
   import { formatSeconds } from "../../../model/words/format";
@@ -86,6 +86,14 @@
   const momentsByEvent = $derived(new Map(shownRows.map(({ event, moment }) => [event, moment])));
   const total = $derived(found?.length ?? rows.total);
   let list = $state<HTMLOListElement>();
+  let searchField = $state<HTMLElement>();
+
+  /** What is typed next belongs in the field. Elsewhere, the letters would be shortcuts. */
+  function toggleFilter(): void {
+    flushSync(() => (eventList.isFilterOpen = !eventList.isFilterOpen));
+    searchField?.focus();
+  }
+
   const groups = $derived(preferences.eventGroups);
   const isDetailed = $derived(groups !== null && eventGroups.every((g) => groupsInDetail.has(g) === groups.has(g)));
   const history = $derived(contributions.activity.history);
@@ -166,7 +174,7 @@
     {#if !onScreen.isInferred}<div class="button-row chips" role="group" aria-label={t("Events shown")}>
       {@render toggle("radio", t("What matters"), groups === null, () => preferences.setEventGroups(null))}
       {@render toggle("radio", t("In detail"), isDetailed, () => preferences.setEventGroups(groupsInDetail))}
-      <button class="toggle" type="button" aria-expanded={eventList.isFilterOpen} onclick={() => (eventList.isFilterOpen = !eventList.isFilterOpen)}>{tc("the list of events", "Filter")}</button>
+      <button class="toggle" type="button" aria-expanded={eventList.isFilterOpen} onclick={toggleFilter}>{tc("the list of events", "Filter")}</button>
     </div>{/if}
   </div>
   {#if contributions.activity.pauseConditions?.list.length}
@@ -180,7 +188,7 @@
     </ul>
   {/if}
   {#if eventList.isFilterOpen}
-    <input class="field" type="search" aria-label={t("Search the events")} placeholder={t("Search")} bind:value={eventList.search} />
+    <input class="field" type="search" aria-label={t("Search the events")} placeholder={t("Search")} bind:value={eventList.search} bind:this={searchField} />
     <div class="button-row chips types" role="group" aria-label={t("Types of events")}>
       {#each eventGroups as group (group)}
         {@render toggle("checkbox", groupLabels[group], groups?.has(group) ?? false, () => toggleGroup(group))}

@@ -24,9 +24,8 @@
   import { describeVotes } from "../../pictures/stage/tooltip/tooltipText";
   import GlossaryTerm from "../../widgets/GlossaryTerm.svelte";
   import { termName } from "../../widgets/termName";
-  import type { MenuItem } from "../../widgets/Menu.svelte";
+  import { insideItem, type MenuItem } from "../../widgets/menuItem";
   import MenuButton from "../../widgets/MenuButton.svelte";
-  import ActionButtons from "./ActionButtons.svelte";
   import CommitBlockerList from "./CommitBlockerList.svelte";
   import MembersTable from "./MembersTable.svelte";
   import OtherRunNote from "./OtherRunNote.svelte";
@@ -79,8 +78,7 @@
   });
 
   const ticks = $derived(contributions.activity.card ? [] : tickItems(store));
-  /** Those that get a button of their own. */
-  const commonActions = $derived(actions.filter(({ isCommon }) => isCommon));
+  const inside = $derived(sharedSelection.opened === store.id ? [] : [insideItem(() => (sharedSelection.opened = store.id))]);
 
   /** The role that the heading names; null if it names none. */
   const explainedRole = $derived(role === "waiting" || role === "none" || isWithoutRole ? null : role);
@@ -97,13 +95,8 @@
       {/if}
     </span>
     <WhyLink about={{ kind: "store", id: store.id }} />
+    <span class="actions"><MenuButton label={t("More actions on {store}", { store: storeName(store.id) })} items={() => [...actions, ...inside, ...ticks]} {onchoose} /></span>
   </h2>
-  <ActionButtons actions={commonActions} {onchoose}>
-    {#if sharedSelection.opened !== store.id}
-      <button class="btn" type="button" title={t("The loop of this store (I)")} onclick={() => (sharedSelection.opened = store.id)}>{t("Look inside")}</button>
-    {/if}
-    {#if actions.length + ticks.length > commonActions.length}<MenuButton label={t("More actions on {store}", { store: storeName(store.id) })} items={() => [...actions, ...ticks]} {onchoose} />{/if}
-  </ActionButtons>
   <OtherRunNote />
   {#if !store.up || store.outOfReach}
     <p class="muted">{describeStopped(store, todayMicros())}</p>
@@ -299,6 +292,12 @@
 {/if}
 
 <style>
+  .actions {
+    display: inline-block;
+    margin-left: 0.4rem;
+    vertical-align: middle;
+  }
+
   p {
     margin: 0.3rem 0 0;
   }

@@ -3,7 +3,7 @@ import type { Store } from "../../../model/state/state";
 import { Capability } from "../../../pb/sessionpb/v1/session_pb";
 import { onScreen } from "../../session/onScreen.svelte";
 import { playback } from "../../session/playback";
-import type { MenuItem } from "../../widgets/Menu.svelte";
+import type { MenuItem } from "../../widgets/menuItem";
 
 /** The item of a store's menu that plays until its next tick; none if the source cannot step. */
 export function tickItems(store: Store): MenuItem[] {

@@ -13,6 +13,7 @@
   import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import { speeds, speedLabel } from "../../session/playbackSpeeds";
   import { contributions } from "../../session/contributions.svelte";
+  import { dialogs } from "../../session/dialogs.svelte";
   import { onScreen } from "../../session/onScreen.svelte";
   import { playback } from "../../session/playback";
   import { preferences } from "../../session/preferences.svelte";
@@ -32,27 +33,28 @@
   const atHead = $derived(onScreen.seq >= onScreen.headSeq);
   const speed = $derived(speeds[onScreen.speedIndex]);
 
+  const isNarrow = new MediaQuery("max-width: 34rem");
   /** What is rarely used is folded away until it is asked for, or is the way back from the past or to another branch. */
   const showsAll = $derived(preferences.showsAllControls);
-  const isNarrow = new MediaQuery("max-width: 34rem");
-  const foldsEventButtons = $derived(stepping.isOffered && isNarrow.current);
+  /** Without Step, these are the only way to go on by hand. */
+  const showsFineSteps = $derived(showsAll || !stepping.isOffered);
   /** A step plays in several legs, and pauses between them. */
   const isMoving = $derived(onScreen.playing || stepping.isMoving);
 
   const branchesTotal = $derived(runs.shownBranches.length);
-  let branchesOpen = $state(false);
   /** A press outside the panel closes it before the button is clicked. */
   let wasOpen = false;
   let branchesButton: HTMLButtonElement | undefined = $state();
 </script>
 
-{#snippet eventButtons()}
+{#snippet fineSteps()}
+  <button class="btn step" type="button" title={t("Run until a message is delivered or lost (M)")} disabled={!canStep} onclick={() => void playback.nextMessage()}>{t("Next message")}</button>
   <button class="btn icon" type="button" aria-label={t("Previous event")} title={t("Previous event (←)")} disabled={!canGoBack || atStart} onclick={() => void playback.previousEvent()}><StepBack aria-hidden="true" /></button>
   <button class="btn icon" type="button" aria-label={t("Next event")} title={t("Next event (→)")} disabled={!canStep} onclick={() => void playback.nextEvent()}><StepForward aria-hidden="true" /></button>
 {/snippet}
 
 <!-- The main buttons never move: whatever comes and goes is beside the strip of the run. -->
-<div class={["controls", { all: showsAll }]} role="group" aria-label={t("Time")}>
+<div class={["controls", { all: showsAll, brief: !showsFineSteps && stepping.isOffered && !Strip }]} role="group" aria-label={t("Time")}>
   <div class="keys">
     {#if stepping.isOffered}
       <button
@@ -82,10 +84,10 @@
     {#if !onScreen.isInferred}
       <button class="btn step" type="button" title={t("Advance every running store by one tick; hold to repeat (T)")} disabled={!canStep} {@attach repeatWhileHeld(() => playback.tick())}>{tc("button that runs to the next tick", "Tick")}</button>
     {/if}
-    <button class="btn step" type="button" title={t("Run until a message is delivered or lost (M)")} disabled={!canStep} onclick={() => void playback.nextMessage()}>{t("Next message")}</button>
-    {#if !foldsEventButtons}{@render eventButtons()}{/if}
-    <button class="btn icon" type="button" aria-label={t("More controls")} title={t("More controls: first event, reset and branches")} aria-expanded={showsAll} onclick={() => preferences.setShowsAllControls(!showsAll)}><Ellipsis aria-hidden="true" /></button>
+    <button class="btn icon" type="button" aria-label={t("More controls")} title={t("More controls: single events, speed, reset and branches")} aria-expanded={showsAll} onclick={() => preferences.setShowsAllControls(!showsAll)}><Ellipsis aria-hidden="true" /></button>
+    {#if showsFineSteps && !isNarrow.current}{@render fineSteps()}{/if}
   </div>
+  {#if showsFineSteps && isNarrow.current}<div class="keys fine">{@render fineSteps()}</div>{/if}
   <PlaybackPosition />
   <div class="speed" title={t("Speed")}>
     <span class="mono value" aria-hidden="true">{speedLabel(speed)}</span>
@@ -106,12 +108,11 @@
       <LazyComponent wanted={!Strip} load={() => import("./overview/RunOverview.svelte")} />
       <Strip />
     </div>
-    {#if showsAll && foldsEventButtons}{@render eventButtons()}{/if}
     {#if showsAll}<button class="btn icon compact" type="button" aria-label={t("First event")} title={t("First event")} disabled={!canGoBack || atStart} onclick={() => void playback.seek(1)}><ChevronFirst aria-hidden="true" /></button>{/if}
     <!-- Its place is kept, so that the strip does not change its width while the user drags into the past. -->
     <div class="newest">{#if showsAll || onScreen.inPast}<button class="btn icon compact" type="button" aria-label={t("Newest event")} title={t("Newest event")} disabled={!canGoBack || atHead} onclick={() => void playback.newest()}><ChevronLast aria-hidden="true" /></button>{/if}</div>
     {#if showsAll && !onScreen.lacks(Capability.RESET)}<button class="btn icon compact" type="button" aria-label={t("Reset")} title={t("Reset: restart with the same seed")} disabled={onScreen.condition.kind === "loading" || onScreen.condition.kind === "replaying"} onclick={() => void runs.restartRun()}><RotateCcw aria-hidden="true" /></button>{/if}
-    {#if contributions.activity.ownsRun && (showsAll || branchesOpen || branchesTotal > 1)}
+    {#if contributions.activity.ownsRun && (showsAll || dialogs.branches || branchesTotal > 1)}
       <button
         class="btn icon compact"
         type="button"
@@ -119,18 +120,18 @@
         aria-label={t("Branches")}
         title={t("Branches, and two futures side by side")}
         aria-haspopup="dialog"
-        aria-expanded={branchesOpen}
+        aria-expanded={dialogs.branches}
         disabled={!canGoBack}
         bind:this={branchesButton}
-        onpointerdown={() => (wasOpen = branchesOpen)}
-        onkeydown={() => (wasOpen = branchesOpen)}
-        onclick={() => (branchesOpen = !wasOpen)}><GitBranch aria-hidden="true" />{#if branchesTotal > 1}{branchesTotal}{/if}</button
+        onpointerdown={() => (wasOpen = dialogs.branches)}
+        onkeydown={() => (wasOpen = dialogs.branches)}
+        onclick={() => (dialogs.branches = !wasOpen)}><GitBranch aria-hidden="true" />{#if branchesTotal > 1}{branchesTotal}{/if}</button
       >
     {/if}
   </div>
 </div>
-<LazyComponent wanted={branchesOpen} load={() => import("../compare/BranchTree.svelte")}>
-  {#snippet children(BranchTree)}<BranchTree anchor={branchesButton!} onclose={() => (branchesOpen = false)} />{/snippet}
+<LazyComponent wanted={dialogs.branches && Boolean(branchesButton)} load={() => import("../compare/BranchTree.svelte")}>
+  {#snippet children(BranchTree)}<BranchTree anchor={branchesButton!} onclose={() => (dialogs.branches = false)} />{/snippet}
 </LazyComponent>
 
 <style>
@@ -216,6 +217,10 @@
     gap: 0.5rem;
   }
 
+  .controls:not(.all) .speed {
+    display: none;
+  }
+
   .speed .value {
     min-width: 3.4rem;
     text-align: right;
@@ -238,12 +243,13 @@
     }
   }
 
-  /* The buttons have a row of their own, and the speed is among the controls that are folded away. */
+  /* The buttons have a row of their own. */
   @container playback (max-width: 52rem) {
     .controls {
       grid-template-columns: 9.5rem minmax(0, 1fr);
       grid-template-areas:
         "position run"
+        "fine fine"
         "keys keys";
       gap: 0 0.4rem;
       padding-inline: 0.25rem;
@@ -253,11 +259,13 @@
       grid-template-areas:
         "run run"
         "position speed"
+        "fine fine"
         "keys keys";
     }
 
-    .controls:not(.all) .speed {
-      display: none;
+    .keys.fine {
+      grid-area: fine;
+      margin-bottom: 0.2rem;
     }
 
     .keys {
@@ -270,6 +278,26 @@
       padding-inline: 0.3rem;
       line-height: 1.1;
       white-space: normal;
+    }
+  }
+
+  /* On a phone, the stage needs the height, so there is one row until the user asks for more. */
+  @container playback (max-width: 34rem) {
+    .controls.brief {
+      grid-template: "run keys" / minmax(0, 1fr) auto;
+
+      .keys {
+        gap: 0.15rem;
+      }
+
+      .play {
+        min-width: 44px;
+      }
+
+      > :global(.position),
+      .newest:empty {
+        display: none;
+      }
     }
   }
 </style>

@@ -1,9 +1,11 @@
 /** Which panes the page has. That depends on the activity and the window, not on the cluster. */
 import { MediaQuery } from "svelte/reactivity";
+import { address } from "../navigation/address";
 import { presenting } from "../navigation/presenting.svelte";
 import { router } from "../navigation/router.svelte";
 import { contributions } from "../contributions.svelte";
 import { panels, type Reference } from "../panels.svelte";
+import { preferences } from "../preferences.svelte";
 import { isSmallScreen } from "../../widgets/smallScreen";
 
 /**
@@ -43,6 +45,8 @@ class Arrangement {
     return this.layout !== "playground" || contributions.of("follows") ? "stacked" : "sheets";
   });
 
+  readonly hasTopBar: boolean = $derived(!address.embedded && this.layout !== "opening");
+
   readonly hasPanel: boolean = $derived(panels.tab !== undefined && (this.layout === "playground" || this.layout === "lesson"));
 
   readonly hasSheets: boolean = $derived(this.form === "sheets");
@@ -51,7 +55,12 @@ class Arrangement {
 
   readonly showsLogs: boolean = $derived(this.hasSheets ? panels.sheet === "logs" : panels.logs === "open");
 
-  readonly showsPanel: boolean = $derived(!this.hasSheets || panels.sheet === "panel");
+  readonly showsPanel: boolean = $derived(this.hasSheets ? panels.sheet === "panel" : !panels.isFolded);
+
+  /** A phone has a few rows of the logs below its stage, unless a sheet, a second stage or more controls need the room. */
+  readonly hasLogStrip: boolean = $derived(
+    this.hasSheets && panels.logs === "open" && !panels.sheet && !contributions.of("beside") && !preferences.showsAllControls,
+  );
 
   readonly reference: Reference | null = $derived(this.showsPanel ? panels.reference : null);
 

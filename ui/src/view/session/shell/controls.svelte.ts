@@ -3,6 +3,8 @@ import { t } from "../../../i18n";
 import { crashStore, restartStore } from "../../../model/actions/builders";
 import { joinSentences } from "../../../model/words/format";
 import type { Selection } from "../../../model/navigation/selection";
+import type { Store } from "../../../model/state/state";
+import { storeName } from "../../../model/words/describe/names";
 import { Capability } from "../../../pb/sessionpb/v1/session_pb";
 import type { Dropped } from "../../../source/files/chosenFiles";
 import { loadAdvice } from "../../../source/staticSite";
@@ -20,25 +22,35 @@ import { playback } from "../playback";
 import { showNextRegion } from "../showRegion";
 import { sharedSelection } from "../sharedSelection.svelte";
 import { dialogs } from "../dialogs.svelte";
-import type { MenuItem } from "../../widgets/Menu.svelte";
+import type { MenuItem } from "../../widgets/menuItem";
 import { arrangement } from "./arrangement.svelte";
 import { keyAction } from "./keyboardShortcuts";
 import { pressStep } from "./pressStep";
 
-export const controls = $state<{ commandPanel?: { focus(): void; beginCommand(text: string): void; tryExample(text: string): void } }>({});
+export const controls = $state<{ commandPanel?: { focus(): void; beginCommand(text: string, hint: string): void; tryExample(text: string): void } }>({});
 
 const repeatingKeys: ReadonlySet<string> = new Set(["next", "previous", "tick", "message"]);
 
 /** Does what the user has chosen in a menu. */
-export function choose({ run, action, opensDialog, commandPrefix }: MenuItem, inRun?: RunChoice): void {
+export function choose({ run, action, opensDialog, draft }: MenuItem, inRun?: RunChoice): void {
   // A dialog and the command line act in the chosen run, so the choice follows the stage that opens them.
-  if (inRun && (opensDialog || commandPrefix)) chosenRun.choose(inRun);
+  if (inRun && (opensDialog || draft)) chosenRun.choose(inRun);
   if (run) run();
   else if (action) void commands.act(action, inRun);
   else if (opensDialog?.kind === "link") dialogs.link = opensDialog;
   else if (opensDialog) dialogs.timeoutStoreId = opensDialog.storeId;
-  else if (commandPrefix)
-    controls.commandPanel?.beginCommand(onScreen.regions.length > 1 ? `#${onScreen.regionId} ${commandPrefix}` : commandPrefix);
+  else if (draft) controls.commandPanel?.beginCommand(onScreen.regions.length > 1 ? `#${onScreen.regionId} ${draft.line}` : draft.line, draft.hint);
+}
+
+/** For an action that typing can set off by accident. A real cluster has no way back, so the user is asked first. */
+export function confirmIfReal(title: string, detail: string, run: () => void): void {
+  if (onScreen.isSimulated) run();
+  else dialogs.confirm = { title, detail, run };
+}
+
+function crashOrRestart({ id, up }: Store): void {
+  if (!up) return void commands.act(restartStore(id));
+  confirmIfReal(t("Crash {store}", { store: storeName(id) }), "", () => void commands.act(crashStore(id)));
 }
 
 export function selectOnStage(selection: Selection): void {
@@ -111,9 +123,10 @@ export function onkeydown(event: KeyboardEvent): void {
         ? 0
         : storeId || (onScreen.region?.leader?.storeId ?? onScreen.cluster.stores[0]?.id ?? 0)),
     command: () => controls.commandPanel?.focus(),
-    crash: () => store && onScreen.can(Capability.CRASH_STORES) && commands.act((store.up ? crashStore : restartStore)(storeId)),
+    crash: () => store && onScreen.can(Capability.CRASH_STORES) && crashOrRestart(store),
     partition: () => onScreen.can(Capability.CHANGE_LINKS) && (dialogs.partition = !dialogs.partition),
     present: () => presenting.enter(),
+    search: () => arrangement.hasTopBar && (dialogs.search = true),
     help: () => (dialogs.keys = true),
   };
   actions[action.kind]();

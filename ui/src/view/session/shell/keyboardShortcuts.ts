@@ -6,7 +6,7 @@ type KeyAction =
   | { readonly kind: "play" | "next" | "previous" | "interesting" | LetterAction }
   | { readonly kind: "store"; readonly id: number };
 
-type LetterAction = "step" | "back" | "tick" | "message" | "logs" | "inside" | "region" | "command" | "crash" | "partition" | "present" | "help";
+type LetterAction = "step" | "back" | "tick" | "message" | "logs" | "inside" | "region" | "command" | "crash" | "partition" | "present" | "search" | "help";
 
 const letters: Partial<Record<string, LetterAction>> = {
   s: "step",
@@ -20,6 +20,7 @@ const letters: Partial<Record<string, LetterAction>> = {
   k: "crash",
   p: "partition",
   f: "present",
+  "/": "search",
   "?": "help",
 };
 
@@ -43,6 +44,7 @@ export const shortcutHelp = (): readonly { readonly keys: readonly string[]; rea
   { keys: ["Shift", tc("with the mouse", "drag")], does: t("Draw a partition"), needsOurStores: true },
   { keys: ["+", "−"], does: t("In a chart: zoom in or out") },
   { keys: ["Esc"], does: t("Clear the selection, or close a menu, a dialog or an open store") },
+  { keys: ["/"], does: t("Search for an action, a panel, a scene or a lesson") },
   { keys: ["?"], does: t("Show this help") },
 ];
 
@@ -62,7 +64,8 @@ function isInScrollingBox(element: Element | null): boolean {
 export function keyAction(event: KeyboardEvent, keysOff: boolean): KeyAction | null {
   if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey || event.isComposing) return null;
   const target = event.target instanceof Element ? event.target : null;
-  if (target?.closest(textFieldSelector) || target?.closest("dialog, [popover]")) return null;
+  const isInFront = target?.closest("dialog, [popover]") && !target.matches("[data-passes-keys]");
+  if (target?.closest(textFieldSelector) || isInFront) return null;
   if (keysOff) return null;
   const key = event.key;
   if (key === "ArrowRight" || key === "ArrowLeft") {

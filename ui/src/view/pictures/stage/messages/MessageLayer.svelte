@@ -40,7 +40,7 @@
     hovered: Selection;
     /** Receives the focus when no message is left. */
     stage: HTMLElement | undefined;
-    onselect: (of: Selection) => void;
+    onclick: (of: Selection, title: string) => void;
     onpoint: (of: Selection, inside: boolean) => void;
     onmenu: (of: Selection, title: string, x: number, y: number) => void;
   }
@@ -63,7 +63,7 @@
     selection,
     hovered,
     stage,
-    onselect,
+    onclick,
     onpoint,
     onmenu,
   }: Props = $props();
@@ -166,7 +166,7 @@
       faded={(fading && !isLit) || focus.dimsMessage(message.id)}
       {passive}
       tabbable={message.id === tabbable}
-      onselect={() => onselect(selectionOf(message))}
+      onselect={() => onclick(selectionOf(message), titleOf(message))}
       onpoint={(inside) => onpoint(selectionOf(message), inside)}
       onfocuschange={(inside) => {
         onFocus(message.id, inside);

@@ -20,6 +20,7 @@
     height: number;
     zoom: number;
     small: boolean;
+    isReal: boolean;
     /** Where a line was started before the tool opened; null if none was. */
     lineStart: Point | null;
     onaction: (action: Action) => void;
@@ -27,7 +28,7 @@
     /** The height of the tool's panel in pixels. */
     panelHeight?: number;
   }
-  let { storeIds, layout, width, height, zoom, small, lineStart, onaction, onclose, panelHeight = $bindable(0) }: Props = $props();
+  let { storeIds, layout, width, height, zoom, small, isReal, lineStart, onaction, onclose, panelHeight = $bindable(0) }: Props = $props();
   const { placements, radius } = $derived(layout);
 
   type CutKind = "both" | "a" | "b" | "ring";
@@ -56,7 +57,8 @@
 
   onMount(() => {
     if (lineStart) begin(lineStart);
-    else panel?.querySelector("input")?.focus();
+    // Its key may be the first letter of a text that was meant for a field. A space and Enter must not go on to cut a real cluster.
+    else panel?.querySelector<HTMLElement>(isReal ? "button" : "input")?.focus();
   });
 
   function pointOf(event: PointerEvent): Point {

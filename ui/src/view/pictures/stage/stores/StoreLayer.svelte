@@ -45,13 +45,11 @@
     /** A prefix for the ids of shared gradients and patterns. */
     id: string;
     stage: Element | undefined;
-    onselect: (selection: Selection) => void;
+    onclick: (of: Selection, title: string) => void;
     onpoint: (what: Selection, inside: boolean) => void;
     onhover: (what: Selection) => void;
     /** None if stores cannot be opened here. */
     onopen?: (storeId: number) => void;
-    /** Reports whether a click opens the menu, and does not select the store. */
-    opensMenu?: (storeId: number) => boolean;
     onmenu: (of: Selection, title: string, x: number, y: number) => void;
   }
   let {
@@ -71,11 +69,10 @@
     owners,
     id,
     stage,
-    onselect,
+    onclick,
     onpoint,
     onhover,
     onopen,
-    opensMenu,
     onmenu,
   }: Props = $props();
 
@@ -150,7 +147,7 @@
         aria-haspopup="menu"
         data-store-id={storeId}
         transform="translate({placement.x} {placement.y})"
-        onclick={() => (opensMenu?.(storeId) ? handlers.onmenu(-1, -1) : onselect({ kind: "store", id: storeId }))}
+        onclick={() => onclick({ kind: "store", id: storeId }, describeStore(store, regionId))}
         ondblclick={() => onopen?.(storeId)}
         onkeydown={(event) => figureKey(event, handlers)}
         {@attach figureEvents(handlers)}

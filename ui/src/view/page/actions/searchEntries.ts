@@ -1,0 +1,159 @@
+/** Everything that the search can find, as it applies to the place and the instant that the page shows. */
+import { say, t, tc } from "../../../i18n";
+import { translateCatalog, type Catalog, type CatalogItem } from "../../../lesson/catalog";
+import { commandNamed } from "../../../model/command/definitions";
+import { fitExamples } from "../../../model/command/examples";
+import { commandManual } from "../../../model/command/help";
+import { nextStoreId } from "../../../model/command/limits";
+import { menuActions } from "../../../model/command/menus";
+import { lessonRoute, type Route } from "../../../model/navigation/route";
+import { storeName } from "../../../model/words/describe/names";
+import { bugGroups, bugDescriptions, isExamChange } from "../../../model/words/describe/plantedBugs";
+import { ruleGroups } from "../../../model/words/rules/figure2";
+import { Capability } from "../../../pb/sessionpb/v1/session_pb";
+import { isStaticSite } from "../../../source/staticSite";
+import { clusterItems } from "../../playground/cluster/ClusterMenu.svelte";
+import { randomFaults } from "../../playground/cluster/randomFaults.svelte";
+import { loadScene, sceneFailure } from "../../playground/newRun/loadScene";
+import { openScene } from "../../playground/newRun/openScene.svelte";
+import { chosenRun } from "../../session/chosenRun.svelte";
+import { contributions } from "../../session/contributions.svelte";
+import { dialogs } from "../../session/dialogs.svelte";
+import { extensions } from "../../session/extensions";
+import { menuForChosenRuns } from "../../session/menuForChosenRuns";
+import { router } from "../../session/navigation/router.svelte";
+import { notices } from "../../session/notices.svelte";
+import { onScreen } from "../../session/onScreen.svelte";
+import { panels } from "../../session/panels.svelte";
+import { playback } from "../../session/playback";
+import { preferences } from "../../session/preferences.svelte";
+import { runs } from "../../session/runs";
+import { sharedSelection } from "../../session/sharedSelection.svelte";
+import { arrangement } from "../../session/shell/arrangement.svelte";
+import { controls } from "../../session/shell/controls.svelte";
+import { canPressStep, pressStep } from "../../session/shell/pressStep";
+import { insideItem, runItem, type MenuItem } from "../../widgets/menuItem";
+import { menuGroups, offered, panelGroup, type ActionGroup } from "./pageActions";
+import type { Entry } from "./rankEntries";
+
+export type PageEntry = Entry & MenuItem;
+
+const inGroup = ({ title, items }: ActionGroup): PageEntry[] => items.map((item) => ({ ...item, place: title }));
+
+function topBarItems(): MenuItem[] {
+  const { ownsRun, holds, lesson } = contributions.activity;
+  const go = (route: Route) => (): unknown => router.navigate(route);
+  const otherTheme = preferences.theme === "dark" ? "light" : "dark";
+  const share = t("a link, a file, a picture or an animation (SVG, PNG, GIF, video)");
+  return offered(
+    ownsRun && runItem(t("New run"), t("number of stores, seed, pre-vote, check quorum, timeouts, snapshots, planted bugs"), openNewRun),
+    lesson ? runItem(t("Share"), "", () => (dialogs.shareLesson = true)) : ownsRun && runItem(t("Share"), share, () => (dialogs.share = true)),
+    !holds && !ownsRun && runItem(t("Playground"), t("a simulated cluster that you can break"), go(router.playground)),
+    !holds && runItem(t("Learn"), t("lessons, challenges, homework and classes"), go(lessonRoute())),
+    !holds && !isStaticSite && runItem(t("Live cluster"), t("stores with real disks and sockets"), go({ kind: "live" })),
+    runItem(otherTheme === "light" ? t("Light theme") : t("Dark theme"), "", () => preferences.setTheme(otherTheme)),
+    runItem(t("Settings"), t("language and text size"), () => document.getElementById("page-menu")?.showPopover()),
+  );
+}
+
+function openNewRun(): void {
+  dialogs.run = !extensions.isHeld();
+}
+
+function timeItems(): MenuItem[] {
+  if (!contributions.shows("timeline")) return [];
+  const [steps, goesBack] = [onScreen.can(Capability.STEP), onScreen.can(Capability.GO_BACK)];
+  const { ownsRun } = contributions.activity;
+  const showAll = (): void => preferences.setShowsAllControls(true);
+  return offered(
+    canPressStep("forward") &&
+      runItem(tc("button that goes to the next moment", "Step"), t("Go to the next moment that matters (S)"), () => pressStep("forward")),
+    canPressStep("back") &&
+      runItem(tc("button that goes to the previous moment", "Back"), t("Back to the previous moment (B)"), () => pressStep("back")),
+    steps && runItem(t("Next message"), t("Run until a message is delivered or lost (M)"), () => playback.nextMessage()),
+    steps && runItem(t("Next event"), t("Next event (→)"), () => playback.nextEvent()),
+    goesBack && runItem(t("Previous event"), t("Previous event (←)"), () => playback.previousEvent()),
+    goesBack && runItem(t("First event"), t("rewind to the start"), () => playback.seek(1)),
+    goesBack && runItem(t("Newest event"), t("return from the past"), () => playback.newest()),
+    runItem(t("Speed"), t("play faster or slower"), showAll),
+    ownsRun && runItem(t("Reset"), t("Reset: restart with the same seed"), () => runs.restartRun()),
+    ownsRun && runItem(t("Branches"), t("the futures that you have left by acting in the past"), () => (dialogs.branches = true)),
+  );
+}
+
+function storeEntries(): PageEntry[] {
+  const { regionId, can, nowMicros } = onScreen;
+  const awaitDevices = contributions.of("awaitDevices");
+  return chosenRun.cluster.stores.flatMap(({ id }) => {
+    const actions = menuForChosenRuns((run) => menuActions({ kind: "store", id }, run, regionId, can, nowMicros, awaitDevices));
+    const flat = actions.flatMap((item) => item.submenu?.map((one) => ({ ...one, keywords: item.name })) ?? item);
+    return [...flat, insideItem(() => (sharedSelection.opened = id))].map((item) => ({ ...item, place: storeName(id), isOfStore: true }));
+  });
+}
+
+/** The user can still change a command's example, so it only goes into the command line. */
+function commandEntries(): PageEntry[] {
+  const { cluster, regionId, playing, storesMax } = onScreen;
+  const storeIds = cluster.stores.map(({ id }) => id);
+  const fit = fitExamples({ cluster, regionId, nextStoreId: nextStoreId({ storeIds, storesMax }), isPaused: !playing });
+  const examples = commandManual(onScreen.can).groups.flatMap(({ commands }) => commands);
+  return examples.map(({ template, when, does }) => {
+    const { line, obstacle } = fit(template, when);
+    const begin = (): void => {
+      panels.showStage();
+      controls.commandPanel?.beginCommand(line, t("Change the command if you like, and press Enter."));
+    };
+    const keywords = commandNamed(line.split(" ")[0])?.synonyms?.join(" ");
+    return { ...runItem(line, does, begin, obstacle), place: t("Command"), keywords, isCode: true };
+  });
+}
+
+function clusterEntries(): PageEntry[] {
+  if (!contributions.shows("commands") || onScreen.isInferred) return [];
+  const random = t("Stores crash and return, and the network splits and heals, while a client writes. The run pauses at a violation");
+  const recovers = t("Checks, in a copy of the run, whether every region becomes available again, and what has to be repaired");
+  const items = offered(
+    onScreen.can(Capability.PROPOSE) && runItem(tc("a key", "Write"), t("Write a value"), () => (dialogs.send = "put")),
+    onScreen.can(Capability.READ) && runItem(tc("a key", "Read"), t("Read a value"), () => (dialogs.send = "get")),
+    ...clusterItems(),
+    randomFaults.isPossible && !randomFaults.isOn && runItem(t("Random faults"), random, () => randomFaults.start()),
+    onScreen.can(Capability.CHECK_RECOVERY) && runItem(t("Will it recover?"), recovers, () => (dialogs.recovery = true)),
+  );
+  const ofCluster = arrangement.layout === "playground" ? inGroup({ title: t("Cluster"), items }) : [];
+  return [...ofCluster, ...storeEntries(), ...commandEntries()];
+}
+
+function ruleEntries(): PageEntry[] {
+  if (!arrangement.hasPanel || !panels.tabs.includes("rules")) return [];
+  const rules = ruleGroups.flatMap(({ title, rules }) => rules.map(({ id, statement }) => runItem(say(title), say(statement), () => panels.showRule(id))));
+  const bugs = contributions.activity.ownsRun ? bugGroups.flatMap(({ bugs }) => bugs).filter((bug) => !isExamChange(bug)) : [];
+  const planted = bugs.map((bug) => runItem(bugDescriptions[bug].name, bugDescriptions[bug].effect, openNewRun));
+  const entries = [...inGroup({ title: t("Rules"), items: rules }), ...inGroup({ title: t("Planted bugs"), items: planted })];
+  return entries.map((entry) => ({ ...entry, isMinor: true }));
+}
+
+async function startScene(scene: CatalogItem): Promise<void> {
+  const { signal } = onScreen;
+  const played = await loadScene(scene, signal).catch(() => null);
+  if (signal.aborted) return;
+  if (played) await openScene(played, scene.title, scene.note);
+  else notices.error(sceneFailure);
+}
+
+function catalogEntries(catalog: Catalog | null): PageEntry[] {
+  if (!catalog || contributions.activity.holds) return [];
+  const { chapters, challenges, scenes } = translateCatalog(catalog);
+  const lessons = [...chapters, { title: "", lessons: challenges }].flatMap((chapter) =>
+    chapter.lessons.map(({ name, title }) => runItem(title, chapter.title, () => router.navigate(lessonRoute(name)))),
+  );
+  const sceneItems = scenes.map(({ title, note }, at) => runItem(title, note, () => extensions.isHeld() || startScene(catalog.scenes[at])));
+  return [
+    ...inGroup({ title: t("Scene"), items: contributions.activity.ownsRun ? sceneItems : [] }),
+    ...inGroup({ title: t("Lesson"), items: lessons }),
+  ];
+}
+
+export function listEntries(catalog: Catalog | null): PageEntry[] {
+  const groups = [...menuGroups(), panelGroup(), { title: "", items: topBarItems() }, { title: t("Time"), items: timeItems() }];
+  return [...groups.flatMap(inGroup), ...clusterEntries(), ...catalogEntries(catalog), ...ruleEntries()];
+}
