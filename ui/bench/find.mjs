@@ -1,5 +1,5 @@
 /** Measures how long each question of "Can this happen?" takes from the click to its shortened find. */
-import { button, openPage } from "./page.mjs";
+import { button, fromMenu, openPage } from "./page.mjs";
 import { median, printRow } from "./table.mjs";
 
 const seeds = 10;
@@ -13,7 +13,7 @@ async function startRun(page, seed) {
 }
 
 async function ask(page, question) {
-  await button(page, "Can this happen?").click();
+  await fromMenu(page, "Can this happen?");
   await button(page.getByRole("dialog"), question).click();
   await button(page, "Stop").or(button(page, "Find another")).waitFor();
 }
@@ -34,7 +34,7 @@ async function timeFind(page, question) {
 /** Returns the runs a second of a search that goes on to its end. */
 async function measureFutileSearch(page) {
   await startRun(page, 1);
-  await button(page, "Can this happen?").click();
+  await fromMenu(page, "Can this happen?");
   await page.getByRole("dialog").getByRole("textbox").fill("two stores lead in the same term");
   await button(page.getByRole("dialog"), "Find").click();
   const began = performance.now();
@@ -47,7 +47,7 @@ async function measureFutileSearch(page) {
 
 export async function measureFind(browser, url) {
   const page = await openPage(browser, url);
-  await button(page, "Can this happen?").click();
+  await fromMenu(page, "Can this happen?");
   await page.getByRole("dialog").getByRole("listitem").first().waitFor();
   const questions = await page.getByRole("dialog").getByRole("listitem").allTextContents();
   await page.keyboard.press("Escape");

@@ -84,7 +84,7 @@ class Typist {
    * @returns {Promise<void>}
    */
   async restart() {
-    for (const name of ["More controls", "Reset", "More controls"]) await button(this.page, name).click();
+    await button(this.page, "Reset").click();
     await this.page.getByRole("list", { name: "Responses" }).waitFor({ state: "detached" });
     await button(this.page, "Play").click();
     await waitForLeader(this.page);

@@ -1,10 +1,10 @@
 /** Measures the page in Chromium: its cold start, and the main thread during playback. */
 
-/** Opens the playground, as on a second visit. initScript runs in the page before its own scripts. */
+/** Opens the playground, as on a second visit, with the panel and all playback controls. initScript runs in the page before its own scripts. */
 export async function openPage(browser, url, initScript) {
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
   const page = await context.newPage();
-  await page.addInitScript(() => localStorage.setItem("raftplay.lessons", "{}"));
+  await page.addInitScript(() => localStorage.setItem("raftplay", JSON.stringify({ tab: "events", panels: { more: true } })));
   if (initScript) await page.addInitScript(initScript);
   await page.goto(url);
   return page;
@@ -15,6 +15,7 @@ const speedPositions = { 10: "10", 100: "13" };
 
 export const setSpeed = (page, factor) => page.getByRole("slider", { name: "Speed" }).fill(speedPositions[factor]);
 export const button = (page, name) => page.getByRole("button", { name, exact: true });
+export const fromMenu = (page, name) => button(page, "Menu").click().then(() => button(page, name).click());
 export const waitForLeader = (page) => page.getByRole("list", { name: "Stores" }).getByRole("listitem", { name: /, leader, / }).waitFor();
 
 export async function enterCommand(page, command) {
@@ -114,7 +115,7 @@ export async function presentation(browser, url) {
   const page = await openPage(browser, `${url}?present`);
   await page.setViewportSize({ width: 1920, height: 1080 });
   await page.getByText("No store leads.").waitFor();
-  await button(page, "Scenes").click();
+  await fromMenu(page, "Scenes");
   await page.getByRole("button", { name: /^Figure 8/ }).click();
   await page.getByRole("heading", { name: /three of five disks/ }).waitFor();
   await page.waitForTimeout(settleMillis);

@@ -25,7 +25,6 @@ async function timeStep(page) {
 export async function measureStep(browser, url, rounds) {
   const page = await openPage(browser, url);
   await button(page, "Pause").click();
-  await button(page, "More controls").click();
   await button(page, "Reset").click();
   await page.getByText(/^event 1 of/).waitFor();
   const first = await timeStep(page);

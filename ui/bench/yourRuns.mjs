@@ -1,6 +1,6 @@
 /** Measures what saving costs during playback, and how fast a long list of runs opens. */
 import { readFileSync } from "node:fs";
-import { button, enterCommand, openPage, setSpeed, traceFrames } from "./page.mjs";
+import { button, enterCommand, fromMenu, openPage, setSpeed, traceFrames } from "./page.mjs";
 import { median, printRow } from "./table.mjs";
 import { playLongRun } from "./timeTravel.mjs";
 
@@ -76,7 +76,7 @@ async function measureList(browser, url, rounds) {
   await setSpeed(page, 10);
   for (const command of ["put city Kyoto", "crash S1", "partition S2 S3", "get city"]) await enterCommand(page, command);
   await button(page, "Pause").click();
-  await button(page, "Your runs").click();
+  await fromMenu(page, "Your runs");
   const saved = page.waitForEvent("download");
   await button(page, "Save all your work as a file").click();
   const file = JSON.parse(readFileSync(await (await saved).path(), "utf8"));
@@ -93,6 +93,8 @@ async function measureList(browser, url, rounds) {
     await page.reload();
     await button(page, "Play").waitFor();
     await page.waitForTimeout(2_000);
+    await button(page, "Menu").click();
+    await button(page, "Your runs").waitFor();
     millis.push(await page.evaluate(openList));
   }
   printRow(`Your runs opens with ${runsListed} runs, median (ms)`, median(millis).toFixed(0), "200", median(millis) <= 200);

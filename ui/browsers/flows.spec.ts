@@ -240,7 +240,7 @@ test("a notice keeps its height while the run plays", async ({ served, tab }) =>
 });
 
 test("the main buttons stay in view with each tab, in a low and in a narrow window", async ({ served, tab }) => {
-  const buttons = { always: [["Tick"], ["Write"], ["New run"], ["Heal all"]], simulated: [] };
+  const buttons = { always: [["Tick"], ["Write"], ["New run"], ["Cluster"]], simulated: [] };
   await tab.open(served);
   await tab.click("button", "Skip");
   await tab.click("button", "Add store");
@@ -277,6 +277,7 @@ test("a lesson gets a task in the editor, and its solution is handed in", async 
   await tab.click("button", "Get a link");
   await expect.poll(() => tab.text("textbox", "Link to the lesson")).toContain("#lesson=");
   await tab.open(`${await tab.text("textbox", "Link to the lesson")}/99`);
+  await tab.click("button", "Menu");
   await tab.find("button", "Edit the lesson");
   await tab.shows(/Time stands still/);
   await tab.click("button", "crash S4");

@@ -1,8 +1,10 @@
 /** The page as users see it, in a browser that WebDriver controls. Elements are found by role and name, with Testing Library. */
 import { expect } from "@playwright/test";
+import { menuOf } from "../tests/menus";
 import type { WebDriver } from "./webDriver";
 
 const enterKey = "\uE007";
+const panelOpener = "Events, details, rules and more";
 
 /** A string is the whole name. */
 type Name = string | RegExp;
@@ -64,8 +66,17 @@ export class Tab {
     return waitFor(`the page shows ${pattern}`, async () => pattern.exec(await this.evaluate(() => document.body.innerText))?.[0]);
   }
 
-  /** Waits until an element stands still and is not covered, and clicks its centre with the mouse. */
+  /** Waits until an element stands still and is not covered, and clicks its centre with the mouse. Opens the menu or the panel that has it. */
   async click(role: string, name: Name): Promise<void> {
+    const menu = role === "button" ? menuOf(name) : undefined;
+    if (menu) await this.click("button", menu);
+    if (menu === "Cluster") return this.click("menuitem", name);
+    if (role === "tab" && (await this.all("tablist", "Panel")).length === 0) {
+      const [opener] = await this.all("button", panelOpener);
+      await this.click("button", opener ? panelOpener : "Menu");
+      if (!opener) return this.click("button", name);
+    }
+
     const centre = async (element: HTMLElement): Promise<{ x: number; y: number } | null> => {
       const target = element.closest("label") ?? element;
       target.scrollIntoView({ block: "nearest", behavior: "instant" });

@@ -134,7 +134,7 @@ test("a page that the browser keeps for Back does not hold up the storage, and s
     if (key === "c") await tab.evaluate(() => history.back());
     else await tab.open(served);
     // Until Back has arrived, the tab has a page without the tests' script.
-    await expect(() => tab.find("button", "Your runs")).toPass();
+    await expect(() => tab.find("button", "New run")).toPass();
     await tab.click("button", "Your runs");
     await tab.shows(new RegExp(`put ${key} 1`));
     await tab.click("button", "Close");

@@ -86,13 +86,21 @@ async function dialogs(playground: Playground, page: Page, check: (part: string)
     ["Keyboard shortcuts and help", "Keyboard shortcuts and help"],
     ["New run", "New run"],
   ]) {
-    await playground.button(open).click();
+    await playground.fromPageMenu(open);
     const dialog = page.getByRole("dialog", { name: title });
     await expect(dialog).toBeVisible();
     await check("dialog[open]");
     await page.keyboard.press("Escape");
     await expect(dialog).toBeHidden();
   }
+  await playground.button("Search").click();
+  await page.getByRole("combobox").fill("restart");
+  await check("dialog[open]");
+  await page.keyboard.press("Escape");
+  await playground.button("Menu").click();
+  await playground.button("Scenes").waitFor();
+  await check(":popover-open");
+  await page.keyboard.press("Escape");
 }
 
 /** Opens a region's menu. */
@@ -282,7 +290,7 @@ for (const state of states) {
       for (const theme of state.first === "dark" ? ["dark", "light"] : ["light", "dark"]) {
         await test.step(`in the ${theme} theme`, async () => {
           // The page starts with the preferred colour scheme; the user can then choose the other theme.
-          if (theme !== state.first) await playground.button(theme === "dark" ? "Dark theme" : "Light theme").click();
+          if (theme !== state.first) await playground.fromPageMenu(theme === "dark" ? "Dark theme" : "Light theme");
           await expect(page.locator("html")).toHaveAttribute("data-theme", theme);
           await settle(page);
           const colours = theme !== state.first;
@@ -300,8 +308,7 @@ for (const state of states) {
           }
           // A phone shows one part at a time.
           await page.setViewportSize(sizes[2]);
-          await playground.tab("Logs");
-          await playground.logs.waitFor();
+          await playground.openLogs();
           await expectReadable(page, `${theme}-phone-${state.name}-logs`);
           await playground.button("Close").click();
           await expectReadable(page, `${theme}-phone-${state.name}-stage`);

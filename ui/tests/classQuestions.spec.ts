@@ -172,7 +172,7 @@ for (const origin of ["file", "link"]) {
 
 test("a class says who can win in Figure 7, and learns the right answers only from its teacher", async ({ device }) => {
   const { teacher, code } = await teach(device);
-  await button(teacher, "Enter logs").click();
+  await new Playground(teacher).fromPageMenu("Enter logs");
   const editor = teacher.getByRole("dialog", { name: "Enter logs" });
   await expect(editor).toContainText("Your class does not see this dialog.");
   await editor.getByRole("textbox").fill(figures["7"]);
@@ -195,7 +195,7 @@ test("a class says who can win in Figure 7, and learns the right answers only fr
   expect(received.join()).toContain("Who can win?");
   expect(received.join()).not.toContain('"right"');
 
-  await button(teacher, "Present").click();
+  await new Playground(teacher).fromPageMenu("Present");
   await button(teacher, "Forward").click();
   for (const page of [teacher, phone, laptop]) {
     const right = answers(page).filter({ has: page.getByRole("img", { name: "Right answer" }) });
@@ -213,7 +213,7 @@ test("a teacher is told that the class sees one run of Try both", async ({ devic
   await button(teacher, "Branches").click();
   await button(teacher, "Try both").click();
   await expect(notices(teacher)).toContainText("Of these two runs, your class sees only “");
-  await button(teacher, "Present").click();
+  await new Playground(teacher).fromPageMenu("Present");
   await expect(teacher.getByRole("main")).toContainText("Your class does not see all of this");
 });
 
@@ -222,7 +222,7 @@ test("a class stays where it is while its teacher edits a lesson", async ({ devi
   await playground.order("crash S2");
   const early = await join(device, code);
   await expect(new Playground(early).store(/^S2, down/)).toBeVisible();
-  await button(teacher, "Make a lesson").click();
+  await new Playground(teacher).fromPageMenu("Make a lesson");
   await expect(notices(teacher)).toContainText("Your class does not see the editor.");
   await expect(new Playground(await join(device, code)).store(/^S2, down/)).toBeVisible();
 });

@@ -161,7 +161,7 @@ test("a class follows a simulated run", async ({ device }) => {
   await teacher.getByLabel("Keep everybody at what you show").check();
   await expect(button(student, "Try it yourself")).toBeHidden();
   const paste = () => student.evaluate(() => (location.hash = "#learn"));
-  for (const tryToLeave of [...["Learn", "Explain logs", "Scenes"].map((name) => () => button(student, name).click()), paste]) {
+  for (const tryToLeave of [...["Learn", "Explain logs", "Scenes"].map((name) => () => new Playground(student).fromPageMenu(name)), paste]) {
     await tryToLeave();
     await expect(student.getByText("Your teacher keeps everybody together at the moment.")).toBeVisible();
     await button(student, "Dismiss").click();
@@ -257,7 +257,7 @@ test.describe("with a live cluster", () => {
 test("a class votes on Figure 7 with the names on the stage", async ({ device }) => {
   const teacher = await device();
   await teacher.goto("./");
-  await button(teacher, "Enter logs").click();
+  await new Playground(teacher).fromPageMenu("Enter logs");
   const editor = teacher.getByRole("dialog", { name: "Enter logs" });
   await editor.getByRole("textbox").fill(figures["7"]);
   await expect(editor.getByText("a, c and d", { exact: true })).toBeVisible();
@@ -403,10 +403,10 @@ test("a class predicts, and becomes a cluster whose leader crashes when its tab 
   for (const tab of ["Details", "Faults"]) {
     await new Playground(teacher).tab(tab);
     await expect(teacher.getByRole("tabpanel")).toContainText("down");
-    await expect(button(teacher, /^Restart/)).toHaveCount(0);
+    await expect(button(teacher, /Restart/)).toHaveCount(0);
   }
-  // It always keeps its place, but stands out only if it can repair something.
-  await expect(button(teacher, "Heal all")).not.toContainClass("needed");
+  // Nothing that the teacher can press repairs it.
+  await expect(button(teacher, /Heal all$/)).toHaveCount(0);
   await phone.getByLabel("Value").fill("Oslo");
   await button(phone, "Write").click();
   await expect(phone.getByRole("list", { name: "Responses" })).toContainText("put city Oslo ok");
@@ -453,7 +453,7 @@ test("a latecomer gets the code from the slide, which hides the answer, and is a
   const teacher = await device();
   await teacher.goto("./#learn/12-figure-8/4");
   const code = await openClass(teacher);
-  await button(teacher, "Present").click();
+  await new Playground(teacher).fromPageMenu("Present");
   await expect(teacher.getByRole("main")).toContainText("0 have answered");
   await expect(teacher.getByRole("cell", { name: /^Entry 3 on S3/ })).toHaveAccessibleName(/Oslo; (not )?synced/);
   await teacher.getByRole("main").getByRole("button", { name: "Code" }).click();

@@ -10,7 +10,7 @@ test("every example that a live cluster offers runs, and a click on one that wri
   await playground.page.goto("./#live");
   await playground.leaderName();
   await playground.button("More controls").click();
-  await playground.button("Commands").click();
+  await playground.fromClusterMenu("Commands");
   await playground.button("put city Kyoto").click();
   await expect(playground.page.getByText("Press Enter to send")).toBeVisible();
   await playground.button("get city").click();

@@ -5,7 +5,7 @@ test.use({ everythingOpen: true });
 test("every control can be reached with Tab and has a name", async ({ playground, page }) => {
   await playground.open();
   await playground.elect();
-  const wanted = ["Share", "Pause or Play", "Step", "Back", "Next event", "Previous event", "Tick", "Next message", "Reset", "Command", "Speed", "latency", "loss", "Keyboard shortcuts and help"];
+  const wanted = ["Share", "Pause or Play", "Step", "Back", "Next event", "Previous event", "Tick", "Next message", "Reset", "Command", "Speed", "latency", "loss", "Search", "Menu", "Cluster"];
   const reached = new Set<string>();
   const unnamed: string[] = [];
   for (const tab of ["Events", "Details", "Messages", "Clients", "Faults", "Regions"]) {

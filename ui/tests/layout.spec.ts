@@ -30,14 +30,14 @@ test("every answer is in view with the command line, at every size and with the 
     await page.setViewportSize({ width, height });
     for (const list of ["closed", "open"]) {
       await test.step(`at ${width}×${height}, with the list ${list}`, async () => {
-        if (list === "open") await playground.button("Commands").click();
+        if (list === "open") await playground.fromClusterMenu("Commands");
         await playground.run(`put size ${width}`, "ok");
         const isStageCovered = list === "open" && width === 390;
         await expectInView(isStageCovered ? playground.newest() : playground.client(`You, put size ${width}, ok`));
         await expectInView(playground.command);
         await playground.send("crash S77");
         await expectNextToCommand(playground, page.getByRole("alert"));
-        if (list === "open") await playground.button("Commands").click();
+        if (list === "open") await playground.button(isStageCovered ? "Close" : "Close details").click();
       });
     }
   }
@@ -51,19 +51,15 @@ test("every answer is in view with the command line, at every size and with the 
 test.describe("before anybody has used a panel", () => {
   test.use({ everythingOpen: false, panels: {} });
 
-  test("the first screen has the logs and few controls, and keeps them with larger text", async ({ playground, page }) => {
+  test("the first screen keeps the logs with larger text", async ({ playground, page }) => {
     await playground.open();
     await playground.elect();
-    const controls = await page.locator("button, input, select, a[href]").evaluateAll((all) =>
-      all.filter((e) => e.checkVisibility({ opacityProperty: !e.matches("select") }) && !e.closest("[aria-label=Events] li, [aria-label=Stores]")).map((e) => e.ariaLabel ?? e.textContent),
-    );
-    expect(controls.length, controls.join(", ")).toBeLessThanOrEqual(49);
     for (const size of ["normal", "larger", "largest"]) {
       for (const [width, height] of [[1440, 900], [1280, 720]]) {
         await page.setViewportSize({ width, height });
         for (const part of [playground.logs, playground.stage, playground.button("Play")]) await expect(part).toBeInViewport({ ratio: 0.99 });
       }
-      await playground.button(`Text size: ${size}`).click();
+      await playground.fromPageMenu(`Text size: ${size}`);
     }
   });
 
@@ -71,6 +67,7 @@ test.describe("before anybody has used a panel", () => {
     await playground.open();
     await playground.until("a store leads");
     const leader = await playground.leaderName();
+    await playground.tab("Events");
     await expect(playground.events.getByRole("listitem").first()).toContainText(`${leader} has received three of five votes, a majority, so it leads`);
     await playground.until("2 s pass");
     await playground.button("Play").click();
@@ -131,47 +128,53 @@ test.describe("on a phone", () => {
 
     const details = playground.panel;
     const store = playground.stage.getByRole("button", { name: /^S3 on the stage/ });
-    const things: readonly (readonly [thing: Locator, title: RegExp, action?: RegExp])[] = [
-      [store, /^Store 3 — /, /^Crash/],
-      [playground.stage.getByRole("button", { name: /^MsgApp/ }).last(), /^append /, /^Drop/],
+    const things: readonly (readonly [thing: Locator, title: RegExp, action?: string])[] = [
+      [store, /^Store 3 — /, "Crash"],
+      [playground.stage.getByRole("button", { name: /^MsgApp/ }).last(), /^append /, "Drop"],
       [playground.logs.getByRole("cell", { name: /^Entry 1 on S4/ }), /^Entry 1 on S4/],
     ];
     for (const [thing, title, action] of things) {
       await test.step(`${title}`, async () => {
         if (!action) await playground.openLogs();
         await thing.tap();
+        if (action) {
+          await expectInView(page.getByRole("menuitem", { name: action, exact: true }));
+          expect(await smallTargets(page)).toEqual([]);
+          await page.getByRole("menuitem", { name: "Details" }).tap();
+        }
         await expectInView(details.getByRole("heading", { name: title }));
-        if (action) await expectInView(details.getByRole("button", { name: action }).first());
         expect(await smallTargets(page)).toEqual([]);
         await playground.button("Close").tap();
         await expect(store).toBeInViewport({ ratio: 1 });
       });
     }
-    await expect(page.getByRole("tab")).toHaveCount(8);
+    await playground.button("Menu").tap();
+    await playground.button("Events").waitFor();
+    expect(await smallTargets(page)).toEqual([]);
+    await playground.button("Events").tap();
+    await expect(page.getByRole("tab")).toHaveCount(7);
     for (const tab of await page.getByRole("tab").all()) {
       await expectInView(tab);
       await tab.tap();
-      await expect(playground.panel.or(playground.logs)).toBeInViewport({ ratio: 1 });
-      for (const part of [playground.sentence, playground.button("Tick"), playground.button("Heal all")]) await expectInView(part);
+      await expect(playground.panel).toBeInViewport({ ratio: 1 });
+      for (const part of [playground.sentence, playground.button("Tick"), playground.button("Cluster")]) await expectInView(part);
       expect(await smallTargets(page)).toEqual([]);
     }
     await playground.button("Close").tap();
 
     // A second tap at the same place undoes the first.
     const more = playground.button("More controls");
-    await more.scrollIntoViewIfNeeded();
-    const place = await more.boundingBox();
+    const { x, y, width, height } = (await more.boundingBox())!;
     for (const isExpanded of ["false", "true"]) {
-      await more.tap();
+      await page.touchscreen.tap(x + width / 2, y + height / 2);
       await expect(more).toHaveAttribute("aria-expanded", isExpanded);
-      expect(await more.boundingBox()).toEqual(place);
     }
     await playground.button("Actions for S2").press("Enter");
     await expect(page.getByRole("menuitem").first()).toBeFocused();
     expect(await smallTargets(page)).toEqual([]);
     await page.keyboard.press("Escape");
-    for (const dialog of ["New run", "Write", "Share", "Keyboard shortcuts and help"]) {
-      await playground.fromPageMenu(dialog);
+    for (const dialog of ["New run", "Write", "Share", "Search", "Keyboard shortcuts and help"]) {
+      await (dialog === "Write" ? playground.button(dialog).tap() : playground.fromPageMenu(dialog));
       await expect(page.getByRole("dialog")).toBeVisible();
       expect(await smallTargets(page)).toEqual([]);
       await page.keyboard.press("Escape");

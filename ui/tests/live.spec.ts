@@ -171,7 +171,7 @@ test("starts load at a chosen rate, and stops it", async ({ playground, page }) 
   await rate.press("Enter");
   await expect(page.getByText(/^Reached: [1-9]/)).toBeVisible();
   await playground.fromClusterMenu("Stop load");
-  await expect(playground.button("Start load")).toBeVisible();
+  await expect.poll(() => playground.offeredIn("Cluster")).toContain("Start load");
 });
 
 test("pauses while the cluster goes on, steps, and goes back to live", async ({ playground }) => {

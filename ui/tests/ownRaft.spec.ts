@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { createInterface } from "node:readline";
-import { expect, test, violations } from "./playground";
+import { expect, Playground, test, violations } from "./playground";
 
 /** Each node campaigns in every term, and grants every vote. */
 const program = `
@@ -74,7 +74,7 @@ test("a test opens at its violation, also after a reload and from the saved file
   await card.getByRole("link", { name: "The lesson about this rule" }).click();
   await expect(card).toBeHidden();
   await expect(page).toHaveURL(/#learn\/14-forgotten-vote/);
-  await page.getByRole("button", { name: "Explain logs" }).click();
+  await new Playground(page).fromPageMenu("Explain logs");
   await page
     .locator("dialog input[type=file]")
     .first()

@@ -38,7 +38,7 @@ for (const viewport of [
     await page.setViewportSize(viewport);
     await playground.open();
     await playground.elect();
-    const buttons = ["Tick", "Write", "New run", "Partition…", "Heal all", "Add store", "Legend"];
+    const buttons = ["Tick", "Write", "New run", "Cluster", "Menu"];
     const parts = [picture(playground), ...buttons.map((name) => playground.button(name)), ...(await page.getByRole("tab").all())];
     const before = await Promise.all(parts.map(boxOf));
 
@@ -46,7 +46,7 @@ for (const viewport of [
     for (let added = 0; added < 4; added++) await playground.fromClusterMenu("Add store");
     await playground.order("crash S2");
     await playground.fromClusterMenu("Start load");
-    await playground.button("Stop load").waitFor();
+    await expect.poll(() => playground.offeredIn("Cluster")).toContain("Stop load");
     await page.evaluate(() => void (location.hash = "#run=broken"));
     await expect(playground.notices.getByRole("alert")).toBeInViewport();
     expect(await Promise.all(parts.map(boxOf))).toEqual(before);
@@ -101,16 +101,17 @@ test("on a phone on its side, details come into view, and an action leads back",
   await page.setViewportSize({ width: 750, height: 340 });
   await playground.open();
   const store = playground.stage.getByRole("button", { name: /^S2 on the stage/ });
-  await store.click();
-  const crash = playground.panel.getByRole("button", { name: /^Crash/ });
-  await expect(crash).toBeInViewport({ ratio: 1 });
-  await crash.click();
+  await playground.atStore("S2", "Details");
+  const actions = playground.button("More actions on S2");
+  await expect(actions).toBeInViewport({ ratio: 1 });
+  await actions.click();
+  await page.getByRole("menuitem", { name: "Crash", exact: true }).click();
   await expect(store).toBeInViewport();
 });
 
 test("with the largest text, a notice leaves Play in the window, and passes the focus on", async ({ playground, page }) => {
   await playground.open();
-  for (const size of ["normal", "larger"]) await playground.button(`Text size: ${size}`).click();
+  for (const size of ["normal", "larger"]) await playground.fromPageMenu(`Text size: ${size}`);
   await page.setViewportSize({ width: 1024, height: 600 });
   await page.evaluate(() => void (location.hash = "#run=broken"));
   await expect(playground.notices.getByRole("alert")).toBeInViewport();

@@ -133,7 +133,11 @@ export class Playground {
 
   /** Stops on the speed slider: 0 is 1/100×, 6 is Story, 7 is 1×, 13 is 100×. */
   async setSpeed(stop: number): Promise<void> {
-    await this.page.getByRole("slider", { name: "Speed" }).fill(String(stop));
+    const [slider, more] = [this.page.getByRole("slider", { name: "Speed" }), this.button("More controls")];
+    const isFolded = (await more.getAttribute("aria-expanded")) === "false";
+    if (isFolded) await more.click();
+    await slider.fill(String(stop));
+    if (isFolded) await more.click();
   }
 
   leader(): Locator {

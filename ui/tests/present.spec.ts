@@ -25,7 +25,7 @@ async function forwardTo(page: Page, last: RegExp, clicksMax = 16): Promise<stri
 }
 
 async function openScene(page: Page, title: string): Promise<void> {
-  await button(page, "Scenes").click();
+  await new Playground(page).fromPageMenu("Scenes");
   await button(page, new RegExp(`^${title}`)).click();
 }
 

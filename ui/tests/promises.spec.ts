@@ -58,8 +58,10 @@ for (const release of releasesWith("visit.json.gz")) {
     await writeStorage(page, visit.stored);
     await page.goto("./");
     await expectRun(page, release, "the saved run");
+    await playground.button("Menu").click();
     await expect(playground.button("Dark theme"), "the saved theme").toBeVisible();
     await expect(playground.button("Text size: larger"), "the saved text size").toBeVisible();
+    await page.keyboard.press("Escape");
     // Up to 0.3, the visitor has pressed Charts once, which opens them in some releases and folds them in others.
     const { panels, tab } = JSON.parse(visit.stored.local.raftplay) as { panels?: { charts?: boolean }; tab?: string };
     const showsMessages = tab === "messages" || panels?.charts;
@@ -239,7 +241,7 @@ test("#live shows the live cluster, and the recordings of all releases open", as
   await expect(playground.badge(/^Live · /), "#live").toBeVisible();
   for (const [i, release] of releasesWith("recording.events").entries()) {
     if (i > 0) await playground.badge(/^Recording: /).click();
-    await playground.button(i === 0 ? "Explain logs" : "Open…").click();
+    await playground.fromPageMenu(i === 0 ? "Explain logs" : "Open…");
     const buffer = readFileSync(join(testdata, release, "recording.raftplay"));
     await openFiles(page, { name: release, mimeType: "", buffer });
     const lines = readFileSync(join(testdata, release, "recording.events"), "utf8")

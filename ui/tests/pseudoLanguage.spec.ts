@@ -42,6 +42,8 @@ async function pseudoTexts(page: Page): Promise<string[]> {
 
 /** Uses the menu, also behind a dialog. It offers the pseudo-language only while that is shown. */
 async function switchTo(page: Page, tag: string): Promise<void> {
+  // Its items are loaded when it is first opened. This leaves other popovers and the focus alone.
+  await page.locator("#page-menu").dispatchEvent("beforetoggle");
   await page.locator("select:has(option[lang=en])").evaluate((menu: HTMLSelectElement, value) => {
     const option = menu.appendChild(new Option(value, value, true, true));
     menu.dispatchEvent(new Event("change", { bubbles: true }));
@@ -78,6 +80,13 @@ class PseudoPage extends TranslatedPage {
 
   async open(hash = ""): Promise<void> {
     await this.page.goto(`./?lang=${pseudoTag}${hash}`);
+  }
+
+  async lookAtPageMenu(): Promise<void> {
+    await this.get("button", "Menu").click();
+    await this.get("combobox", "Language").waitFor();
+    await this.look("the page's menu", { switches: true });
+    await this.page.keyboard.press("Escape");
   }
 
   /** Checks the page in both sizes. switches: also that every text follows a change of language. */
@@ -203,8 +212,12 @@ test("the playground's panels and explanations are translated and fit", async ({
   await ui.send("put city Kyoto");
   await ui.runUntil("S1 has applied entry 2");
   await ui.look("the stage");
-  await ui.lookOnPhone("the logs", ui.get("tab", "Logs"), ui.get("table", "Logs"));
-  await ui.lookOnPhone("the page's menu", ui.get("button", "Menu"), ui.get("button", "Share"));
+  await ui.lookAtPageMenu();
+  await ui.click("Search");
+  await page.getByRole("option").first().waitFor();
+  await ui.lookAtDialog("Search");
+  await ui.lookAtMenu(ui.get("button", "Cluster"));
+  await page.keyboard.press("Escape");
   await ui.tab("Events");
   await ui.click("Filter");
   await ui.look("the filter", { switches: true });
@@ -213,7 +226,7 @@ test("the playground's panels and explanations are translated and fit", async ({
   await page.getByRole("listbox").waitFor();
   await ui.look("the messages", { switches: true });
   await ui.get("list", "Stores").getByRole("button", { name: /^S1/ }).first().press("Enter");
-  await ui.get("button", "Look inside").waitFor();
+  await ui.get("button", "More actions on {store}").waitFor();
   await ui.look("a store", { switches: true });
   await ui.get("button", "Entry {index} of {store}", { index: 2 }).click();
   await ui.look("an entry");
@@ -222,11 +235,13 @@ test("the playground's panels and explanations are translated and fit", async ({
   await ui.look("why", { switches: true });
   await ui.click("Back to the details");
   await ui.get("list", "Stores").getByRole("button", { name: /^S2/ }).first().press("Enter");
+  await ui.click("Menu");
   await ui.click("Quorum");
   await ui.get("checkbox", "If {store} were lost").first().check();
   await ui.look("the quorum");
   await ui.click("Back to the details");
-  await ui.click("Look inside");
+  await ui.click("More actions on {store}");
+  await ui.get("menuitem", "Look inside").click();
   await ui.get("region", "Inside {store}").waitFor();
   await ui.look("inside a store", { switches: true });
   await ui.click("Back to the stage");

@@ -48,8 +48,8 @@ function withTranslations(texts: string): string[] {
 }
 
 const mainButtons: MainButtons = {
-  always: ["Back", "Play|Pause", "Step", "Tick", "Next message"].map(withTranslations),
-  simulated: [...["Write", "Read", "New run", "Partition…", "Heal all", "Add store"], "Start load|Stop load"].map(withTranslations),
+  always: ["Back", "Play|Pause", "Step", "Tick"].map(withTranslations),
+  simulated: ["Write", "Read", "New run", "Cluster", "Menu"].map(withTranslations),
 };
 
 /** Returns what it has done. */

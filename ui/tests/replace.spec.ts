@@ -94,7 +94,7 @@ test("shows a lost machine being replaced, and when all regions are fully replic
 test("every example that an attached cluster offers runs, and none needs a store that the page cannot start", async ({ cluster, page, playground }) => {
   await page.goto(`${cluster.url}#live`);
   await playground.leaderName();
-  await playground.button("Commands").click();
+  await playground.fromClusterMenu("Commands");
   const sent = await tryExamples(playground);
   expect(sent).toContain("put city Kyoto");
   expect(sent.filter((line) => /S5|^(add store|crash|pause|clients|latency)/.test(line))).toEqual([]);

@@ -7,8 +7,6 @@ test.use({ viewport: { width: 1280, height: 720 }, panels: {} });
 
 /** How the user works the page. */
 interface Hands {
-  /** Enter on a store or a message opens its menu, and a click its details. */
-  opensMenus: boolean;
   press(control: Locator): Promise<void>;
   choose(radio: Locator): Promise<void>;
   /** Keeps a button pressed until something has happened. */
@@ -17,7 +15,6 @@ interface Hands {
 
 function pointer(page: Page): Hands {
   return {
-    opensMenus: false,
     press: (control) => control.click(),
     choose: (radio) => radio.click(),
     async hold(button, until) {
@@ -50,7 +47,6 @@ function keyboard(page: Page): Hands {
   }
 
   return {
-    opensMenus: true,
     async press(control) {
       await reach(control);
       await page.keyboard.press("Enter");
@@ -75,7 +71,7 @@ function keyboard(page: Page): Hands {
 async function tour(playground: Playground, hands: Hands, picture: (name: string) => Promise<void> = async () => {}): Promise<void> {
   const { page, stage } = playground;
   const press = (name: string): Promise<void> => hands.press(playground.button(name));
-  const act = (name: string): Promise<void> => hands.press(page.getByRole(hands.opensMenus ? "menuitem" : "button", { name, exact: true }));
+  const act = (name: string): Promise<void> => hands.press(page.getByRole("menuitem", { name, exact: true }));
   const outcome = page.getByRole("region", { name: "Client" });
   const answer = (shows: string): Promise<void> =>
     whileTimePasses(page, async () => {
@@ -113,12 +109,13 @@ async function tour(playground: Playground, hands: Hands, picture: (name: string
     await hands.press(stage.getByRole("button", { name: /^MsgApp S1 to S2, term 1, entries 2–2/ }));
     await act("Drop");
     await expect(outcome).toContainText(/append .* is dropped/);
-    await press("Next message");
-    await expect(playground.sentence).toContainText(" receives ");
+    await press("Step");
+    await expect(playground.sentence).toContainText("S3");
     await answer("You, put city Kyoto, ok");
   });
 
   await test.step("see the messages of the write", async () => {
+    await press("Events, details, rules and more");
     await hands.choose(page.getByRole("tab", { name: "Messages" }));
     await expect(page.getByRole("tabpanel")).toContainText("put city Kyoto");
     await picture("messages");
@@ -131,14 +128,15 @@ async function tour(playground: Playground, hands: Hands, picture: (name: string
     await press("Read");
     await press("Send");
     await answer("You, get city, Kyoto");
-    await press("Keys");
+    await press("Cluster");
+    await act("Keys");
     await expect(page.getByRole("table", { name: "Keys" }).getByRole("row", { name: /^city Kyoto/ })).toBeVisible();
   });
 
-  await test.step("heal", async () => {
+  await test.step("restart the old leader", async () => {
     await press("Close");
     await expect(page.getByRole("tab", { name: "Faults" })).toHaveAccessibleDescription("1 active fault");
-    await press("Heal all");
+    await press("S1 is down Restart");
     await expect(playground.store(/^S1, follower/)).toBeAttached();
   });
 }

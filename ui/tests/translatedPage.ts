@@ -3,6 +3,7 @@ import type { Locator, Page } from "@playwright/test";
 import { readCatalog } from "../tools/gettext/catalogs";
 import type { Translations } from "../src/i18n/text";
 import { whileTimePasses } from "./clock";
+import { menuOf } from "./menus";
 import { expect } from "./playground";
 
 type Role = Parameters<Page["getByRole"]>[0];
@@ -33,12 +34,14 @@ export class TranslatedPage {
     return this.page.getByRole(role, { name: this.name(english, values) });
   }
 
-  /** Clicks a button; in the dialog, if one is open. */
+  /** Clicks a button; in the dialog, if one is open, or in the menu that has it. */
   async click(english: string, values?: Readonly<Record<string, string | number>>): Promise<void> {
     const dialog = this.page.locator("dialog:modal").last();
     const within = (await dialog.count()) > 0 ? dialog : this.page;
+    const menu = within === dialog ? undefined : menuOf(english);
+    if (menu) await this.get("button", menu).click();
     await within
-      .getByRole("button", { name: this.name(english, values) })
+      .getByRole(menu === "Cluster" ? "menuitem" : "button", { name: this.name(english, values) })
       .first()
       .click();
   }

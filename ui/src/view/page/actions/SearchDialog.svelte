@@ -26,7 +26,11 @@
   $effect(() => {
     if (!dialogs.search) return;
     [query, active, lacksCatalog] = ["", 0, false];
-    if (!untrack(() => catalog)) loadCatalog().then((loaded) => (catalog = loaded), () => (lacksCatalog = true));
+    if (!untrack(() => catalog))
+      loadCatalog().then(
+        (loaded) => (catalog = loaded),
+        () => (lacksCatalog = true),
+      );
   });
 
   /** The selected store comes first, and without one, the leader. */

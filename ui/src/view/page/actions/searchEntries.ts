@@ -47,7 +47,9 @@ function topBarItems(): MenuItem[] {
   const share = t("a link, a file, a picture or an animation (SVG, PNG, GIF, video)");
   return offered(
     ownsRun && runItem(t("New run"), t("number of stores, seed, pre-vote, check quorum, timeouts, snapshots, planted bugs"), openNewRun),
-    lesson ? runItem(t("Share"), "", () => (dialogs.shareLesson = true)) : ownsRun && runItem(t("Share"), share, () => (dialogs.share = true)),
+    lesson
+      ? runItem(t("Share"), "", () => (dialogs.shareLesson = true))
+      : ownsRun && runItem(t("Share"), share, () => (dialogs.share = true)),
     !holds && !ownsRun && runItem(t("Playground"), t("a simulated cluster that you can break"), go(router.playground)),
     !holds && runItem(t("Learn"), t("lessons, challenges, homework and classes"), go(lessonRoute())),
     !holds && !isStaticSite && runItem(t("Live cluster"), t("stores with real disks and sockets"), go({ kind: "live" })),
@@ -125,7 +127,9 @@ function clusterEntries(): PageEntry[] {
 
 function ruleEntries(): PageEntry[] {
   if (!arrangement.hasPanel || !panels.tabs.includes("rules")) return [];
-  const rules = ruleGroups.flatMap(({ title, rules }) => rules.map(({ id, statement }) => runItem(say(title), say(statement), () => panels.showRule(id))));
+  const rules = ruleGroups.flatMap(({ title, rules }) =>
+    rules.map(({ id, statement }) => runItem(say(title), say(statement), () => panels.showRule(id))),
+  );
   const bugs = contributions.activity.ownsRun ? bugGroups.flatMap(({ bugs }) => bugs).filter((bug) => !isExamChange(bug)) : [];
   const planted = bugs.map((bug) => runItem(bugDescriptions[bug].name, bugDescriptions[bug].effect, openNewRun));
   const entries = [...inGroup({ title: t("Rules"), items: rules }), ...inGroup({ title: t("Planted bugs"), items: planted })];
@@ -148,8 +152,8 @@ function catalogEntries(catalog: Catalog | null): PageEntry[] {
   );
   const sceneItems = scenes.map(({ title, note }, at) => runItem(title, note, () => extensions.isHeld() || startScene(catalog.scenes[at])));
   return [
-    ...inGroup({ title: t("Scene"), items: contributions.activity.ownsRun ? sceneItems : [] }),
-    ...inGroup({ title: t("Lesson"), items: lessons }),
+    ...inGroup({ title: t("Scenes"), items: contributions.activity.ownsRun ? sceneItems : [] }),
+    ...inGroup({ title: t("Lessons"), items: lessons }),
   ];
 }
 

@@ -61,7 +61,12 @@
       {#if isPlayground}
         <ClusterMenu />
       {:else if arrangement.layout === "lesson" && !onScreen.lacks(Capability.READ)}
-        <button class="quiet" type="button" aria-expanded={arrangement.reference === "commands"} onclick={() => arrangement.toggleReference("commands")}>
+        <button
+          class="quiet"
+          type="button"
+          aria-expanded={arrangement.reference === "commands"}
+          onclick={() => arrangement.toggleReference("commands")}
+        >
           {t("Commands")}
         </button>
       {/if}

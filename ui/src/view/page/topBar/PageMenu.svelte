@@ -32,7 +32,9 @@
       <h2 id="{id}-{group}">{title}</h2>
       {#each items as item, at (item.name)}
         <div class="item">
-          <button type="button" disabled={item.refusal !== ""} aria-describedby="{id}-{group}-{at}" onclick={() => choose(item)}>{item.name}</button>
+          <button type="button" disabled={item.refusal !== ""} aria-describedby="{id}-{group}-{at}" onclick={() => choose(item)}>
+            {item.name}
+          </button>
           <small id="{id}-{group}-{at}" class="muted">{item.detail}</small>
         </div>
       {/each}

@@ -20,7 +20,9 @@
   <p class="muted">
     {t("Add the flags for TLS, tokens and timing that the other stores have. The new store then appears here, without a replica at first.")}
   </p>
-  <div class="button-row end"><button class="btn primary" type="button" onclick={() => (dialogs.joinStore = false)}>{t("Close")}</button></div>
+  <div class="button-row end">
+    <button class="btn primary" type="button" onclick={() => (dialogs.joinStore = false)}>{t("Close")}</button>
+  </div>
 </Dialog>
 
 <style>

@@ -14,7 +14,10 @@
   }
 </script>
 
-<Dialog bind:open={() => dialogs.confirm !== null, (open) => open || close()} title={tc("confirm what a button says", "{action}?", { action: title })}>
+<Dialog
+  bind:open={() => dialogs.confirm !== null, (open) => open || close()}
+  title={tc("confirm what a button says", "{action}?", { action: title })}
+>
   <p>{joinSentences([detail && toSentence(detail), t("This changes a real cluster, and Back cannot undo it.")])}</p>
   <div class="button-row end">
     <button class="btn" type="button" onclick={close}>{t("Cancel")}</button>

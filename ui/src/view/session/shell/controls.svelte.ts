@@ -27,7 +27,9 @@ import { arrangement } from "./arrangement.svelte";
 import { keyAction } from "./keyboardShortcuts";
 import { pressStep } from "./pressStep";
 
-export const controls = $state<{ commandPanel?: { focus(): void; beginCommand(text: string, hint: string): void; tryExample(text: string): void } }>({});
+export const controls = $state<{
+  commandPanel?: { focus(): void; beginCommand(text: string, hint: string): void; tryExample(text: string): void };
+}>({});
 
 const repeatingKeys: ReadonlySet<string> = new Set(["next", "previous", "tick", "message"]);
 
@@ -39,7 +41,8 @@ export function choose({ run, action, opensDialog, draft }: MenuItem, inRun?: Ru
   else if (action) void commands.act(action, inRun);
   else if (opensDialog?.kind === "link") dialogs.link = opensDialog;
   else if (opensDialog) dialogs.timeoutStoreId = opensDialog.storeId;
-  else if (draft) controls.commandPanel?.beginCommand(onScreen.regions.length > 1 ? `#${onScreen.regionId} ${draft.line}` : draft.line, draft.hint);
+  else if (draft)
+    controls.commandPanel?.beginCommand(onScreen.regions.length > 1 ? `#${onScreen.regionId} ${draft.line}` : draft.line, draft.hint);
 }
 
 /** For an action that typing can set off by accident. A real cluster has no way back, so the user is asked first. */
