@@ -327,7 +327,7 @@ test.describe("lessons", () => {
     test.describe(`in the ${theme} theme`, () => {
       test.use({ colorScheme: theme });
 
-      test("nothing overlaps, is cut off, too small or too faint to read, and axe finds nothing", async ({ page }) => {
+      test("nothing overlaps, is cut off, too small or too faint to read, and axe finds nothing", async ({ playground, page }) => {
         const check = (name: string) => expectReadable(page, `${theme}-${name}`);
         for (const place of places[theme]) {
           await test.step(place, async () => {
@@ -342,9 +342,9 @@ test.describe("lessons", () => {
             await everySize(page, (size) => check(`${size}${name}`));
             // On a projector.
             await page.setViewportSize({ width: 1920, height: 1080 });
-            for (let i = 0; i < 2; i++) await page.getByRole("button", { name: /^Text size/ }).click();
+            for (const size of ["normal", "larger"]) await playground.fromPageMenu(`Text size: ${size}`);
             await check(`projector${name}`);
-            await page.getByRole("button", { name: /^Text size/ }).click();
+            await playground.fromPageMenu("Text size: largest");
             await page.setViewportSize(sizes[0]);
           });
         }

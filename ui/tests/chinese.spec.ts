@@ -1,5 +1,5 @@
 /** The page in a browser that prefers Simplified Chinese. */
-import type { Locator, Page } from "@playwright/test";
+import type { Page } from "@playwright/test";
 import { read } from "./clock";
 import { test } from "./devices";
 import { expect, skipAhead } from "./playground";
@@ -14,7 +14,11 @@ const commands = /\b(put|get) \w+( \w+)?/g;
 const englishPhrase = /[A-Za-z]{2,}([ ,]+[A-Za-z]+\b){2}/;
 
 const isEnglish = (text: string): boolean => englishPhrase.test(text.replace(commands, "…"));
-const languageMenu = (page: Page): Locator => page.locator("select:has(option[lang=en])");
+async function chooseLanguage(page: Page, tag: string): Promise<void> {
+  await page.getByRole("button", { name: /^(Menu|菜单)$/ }).click();
+  await page.getByRole("combobox", { name: /^(Language|语言)$/ }).selectOption(tag);
+  await page.keyboard.press("Escape");
+}
 
 async function expectNoEnglish(page: Page): Promise<void> {
   expect((await page.evaluate(shownTexts)).filter(({ text }) => isEnglish(text))).toEqual([]);
@@ -108,7 +112,7 @@ test("two lessons are played to their end without an English sentence", async ({
   expect(met.questions).toBeGreaterThanOrEqual(2);
   expect(met.tasks).toBe(2);
   await ui.click("All lessons");
-  await languageMenu(page).selectOption("en");
+  await chooseLanguage(page, "en");
   await expect(page.getByRole("list", { name: "Lessons" }).getByText("seen, not solved")).toHaveCount(2);
 });
 
@@ -148,7 +152,7 @@ test("the menu keeps the run, the step and the answer, and is remembered unless 
   await ui.send("crash S5");
   await ui.runUntil("S1 has applied entry 1");
   const time = await page.getByText(/^t = /).textContent();
-  await languageMenu(page).selectOption("en");
+  await chooseLanguage(page, "en");
   await expect(html).toHaveAttribute("lang", "en");
   await expect(playground.store(/^S5, down/)).toBeVisible();
   await expect(playground.events).toContainText(/S\d [a-z]+/);
@@ -158,14 +162,14 @@ test("the menu keeps the run, the step and the answer, and is remembered unless 
   await page.goto("./#learn/03-network-splits/2");
   await page.getByRole("group", { name: "Answers" }).getByRole("button").nth(1).click();
   await expect(page).toHaveTitle(/^[ -~]+ – raftplay$/);
-  await languageMenu(page).selectOption("zh-CN");
+  await chooseLanguage(page, "zh-CN");
   await expect(html).toHaveAttribute("lang", "zh-CN");
   await expect(page).toHaveTitle(chinese);
   await expect(ui.get("list", "Step {number} of {total}", { number: 2 })).toBeVisible();
   await expect(ui.answers().nth(1)).toHaveAttribute("aria-pressed", "true");
   await expect(ui.answers().nth(1)).toContainText(chinese);
 
-  await languageMenu(page).selectOption("en");
+  await chooseLanguage(page, "en");
   await expect(html).toHaveAttribute("lang", "en");
   await page.reload();
   await expect(page.getByRole("region", { name: "Lesson" })).toBeVisible();
@@ -203,7 +207,7 @@ test.describe("in an English browser that keeps the page", () => {
     expect(requested.filter((url) => /\.catalog\b/.test(url))).toEqual([]);
     expect(await keptCatalogs()).toEqual([]);
 
-    await languageMenu(page).selectOption("zh-CN");
+    await chooseLanguage(page, "zh-CN");
     // The catalogues are among the first files that the new service worker stores. It needs the server until it has all of them.
     await expect.poll(installedWorker).toMatch(/\?lang=zh-CN$/);
     expect(await keptCatalogs()).toEqual(["zh-CN.catalog", "zh-CN.catalog-core"]);

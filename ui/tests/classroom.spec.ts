@@ -133,6 +133,7 @@ test("a class follows a simulated run", async ({ device }) => {
   await expect(student.getByRole("table", { name: "Logs" })).toBeHidden();
   await button(teacher, "Logs").click();
   await expect(student.getByRole("table", { name: "Logs" })).toBeVisible();
+  await new Playground(teacher).tab("Events");
   await button(teacher, "Enlarge the panel").click();
   await expect(teacher.getByRole("table", { name: "Logs" })).toBeHidden();
   await teacher.getByRole("button", { name: /^S3 on the stage/ }).dblclick();
@@ -197,7 +198,7 @@ test("a class follows logs and a lesson that its teacher has opened", async ({ d
   await expect(change(student)).toBeHidden();
   await button(teacher, "Show it to the class").click();
   for (const page of [teacher, student]) await expect(change(page)).toContainText("m2 took over from m1");
-  const at = (page: Page, event: number) => expect(page.getByText(`event ${event} of 53`)).toBeVisible();
+  const at = (page: Page, event: number) => expect(page.getByText(`event ${event} of 53`)).toBeAttached();
   await button(teacher, "More controls").click();
   await button(teacher, "First event").click();
   for (const page of [teacher, student]) await at(page, 1);

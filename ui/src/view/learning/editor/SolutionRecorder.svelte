@@ -40,7 +40,7 @@
 {:else}
   <p>
     <b>{t("Now solve the task yourself. What you do becomes its solution.")}</b>
-    {t("Type commands below the cluster, or right-click a store.")}
+    {t("Type commands below the cluster, or click a store.")}
   </p>
 {/if}
 <TaskControls {task} reveal={() => {}} />

@@ -112,8 +112,13 @@
 <style>
   /* Its height is fixed, so that the field stays where it is. */
   .results {
+    display: flex;
+    flex-direction: column;
     height: min(28rem, 100dvh - 13rem);
     margin-inline: -0.6rem;
+  }
+
+  ul {
     overflow: hidden auto;
   }
 
@@ -125,6 +130,7 @@
   li {
     display: grid;
     grid-template-columns: minmax(0, 1fr) auto;
+    align-content: center;
     column-gap: 1rem;
     min-height: 44px;
     border-radius: 0.5rem;

@@ -295,7 +295,7 @@
       }
 
       > :global(.position),
-      .newest:empty {
+      .newest {
         display: none;
       }
     }

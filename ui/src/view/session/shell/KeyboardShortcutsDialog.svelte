@@ -18,10 +18,10 @@
       {t("Each circle is a store. Its colour shows its role, its ring is its election timer, and beside it are its values. Double-click it to look inside. The shapes between the stores are messages. Point at a term with a dotted underline for an explanation.")}
     </p>
     <p>
-      {t("Logs has a row for each store and a cell for each entry, coloured by term and filled once its store knows that it is committed. More controls, next to Play, unfolds other steps, branches and checks. Scenes opens prepared runs, and Present shows a run on a projector.")}
+      {t("Logs has a row for each store and a cell for each entry, coloured by term and filled once its store knows that it is committed. More controls, next to Tick, unfolds smaller steps, the speed and branches. Search finds everything else.")}
     </p>
     <p>
-      <Rich message={msg("The tab Regions shows the regions. Each has its own keys, log, leader and members. To split a region, type <code>split m</code>. To see what you can do with a store, a link or a message, right-click it, or press and hold it on a touch screen. You can also type commands: <code>help</code> lists them.")} />
+      <Rich message={msg("The tab Regions shows the regions. Each has its own keys, log, leader and members. To split a region, type <code>split m</code>. To see what you can do with a store, a link or a message, click it. You can also type commands: <code>help</code> lists them.")} />
     </p>
     <p>
       {joinSentences([
