@@ -1,5 +1,5 @@
 /** The page in a browser that prefers Simplified Chinese. */
-import type { Page } from "@playwright/test";
+import type { Locator, Page } from "@playwright/test";
 import { read } from "./clock";
 import { test } from "./devices";
 import { expect, skipAhead } from "./playground";

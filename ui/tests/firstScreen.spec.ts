@@ -31,6 +31,7 @@ for (const [width, height, controlsMax] of [
     await page.setViewportSize({ width, height });
     await playground.open();
     await playground.elect();
+    await playground.until("2 s pass");
     await playground.button("Play").click();
     await page.getByText("Try this").waitFor();
     const controls = await controlsInView(page);
@@ -108,7 +109,7 @@ test("the search finds actions, panels, scenes and lessons by their description"
     ["split vote", /^Split vote\s*Scene/],
     ["explain logs", /^Explain logs/],
     ["pause s4", /^Pause\s*S4/],
-    ["snapshots", /Lesson/],
+    ["why must a vote be saved", /Lessons/],
   ] as const) {
     await page.getByRole("combobox", { name: /^Search for/ }).fill(words);
     const firstFew = async () => (await page.getByRole("option").allTextContents()).slice(0, 3);
@@ -143,6 +144,8 @@ test("what the search has found is carried out, by keyboard alone", async ({ pla
   await take("split vote", /^Split vote\s*Scene/);
   await whileTimePasses(page, () => expect(playground.sentence).toContainText("Two stores ask for votes"));
 });
+
+withServer.use({ stores: 3 });
 
 withServer("typing outside a field does not harm a live cluster", async ({ device }) => {
   const playground = new Playground(await device());

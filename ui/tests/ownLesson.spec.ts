@@ -93,7 +93,7 @@ test("the editor names a mistake with its line, undoes its buttons, and keeps an
 
   await playground.button("Playground").click();
   await playground.button("Share").click();
-  await playground.fromPageMenu("Make a lesson");
+  await playground.button("Make a lesson").click();
   await expect(source(page)).toHaveValue(/^# A new lesson/);
   await playground.button("Other drafts").click();
   await playground.button("Open it").click();

@@ -25,7 +25,8 @@ async function forwardTo(page: Page, last: RegExp, clicksMax = 16): Promise<stri
 }
 
 async function openScene(page: Page, title: string): Promise<void> {
-  await new Playground(page).fromPageMenu("Scenes");
+  // A slide has a button of its own.
+  await (page.url().includes("?present") ? button(page, "Scenes").click() : new Playground(page).fromPageMenu("Scenes"));
   await button(page, new RegExp(`^${title}`)).click();
 }
 
@@ -88,7 +89,7 @@ test("a lecturer writes, cuts and crashes by pointing, and starts no branch with
   await choose(page, /on the stage, leader/, "Cut off");
   await expect(caption(page)).toContainText("The network splits");
   await playground.button("Repair").click();
-  await playground.fromClusterMenu("Partition…");
+  await playground.button("Partition…").click();
   await page.getByRole("checkbox", { name: "S2" }).check();
   expect(await page.evaluate(slideProblems)).toEqual([]);
   await playground.button("Cut").click();

@@ -65,7 +65,7 @@ for (const release of releasesWith("visit.json.gz")) {
     // Up to 0.3, the visitor has pressed Charts once, which opens them in some releases and folds them in others.
     const { panels, tab } = JSON.parse(visit.stored.local.raftplay) as { panels?: { charts?: boolean }; tab?: string };
     const showsMessages = tab === "messages" || panels?.charts;
-    await expect(page.getByRole("tab", { selected: true }), "the saved tab").toHaveText(showsMessages ? "Messages" : "Events");
+    await expect(page.getByRole("tab", { selected: true }), "the saved tab").toHaveText(showsMessages ? ["Messages"] : []);
     await playground.fromPageMenu("Keyboard shortcuts and help");
     await expect(page.getByLabel("Enable single-key shortcuts"), "the saved choice of shortcuts").not.toBeChecked();
     await page.keyboard.press("Escape");

@@ -2,6 +2,7 @@
 import type { Locator, Page } from "@playwright/test";
 import { pseudoTag } from "../src/i18n/choice";
 import { test } from "./devices";
+import { hiddenLanguageMenu } from "./menus";
 import { drop, etcdLogs, expect } from "./playground";
 import { clippedTexts, shownTexts } from "./shownTexts";
 import { TranslatedPage } from "./translatedPage";
@@ -42,9 +43,9 @@ async function pseudoTexts(page: Page): Promise<string[]> {
 
 /** Uses the menu, also behind a dialog. It offers the pseudo-language only while that is shown. */
 async function switchTo(page: Page, tag: string): Promise<void> {
-  // Its items are loaded when it is first opened. This leaves other popovers and the focus alone.
-  await page.locator("#page-menu").dispatchEvent("beforetoggle");
-  await page.locator("select:has(option[lang=en])").evaluate((menu: HTMLSelectElement, value) => {
+  await (
+    await hiddenLanguageMenu(page)
+  ).evaluate((menu: HTMLSelectElement, value) => {
     const option = menu.appendChild(new Option(value, value, true, true));
     menu.dispatchEvent(new Event("change", { bubbles: true }));
     new MutationObserver(() => option.remove()).observe(document.documentElement, { attributeFilter: ["lang"] });

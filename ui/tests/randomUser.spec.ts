@@ -9,6 +9,7 @@ import { Dice } from "../tools/testing/dice";
 import { allowTime } from "./clock";
 import { test } from "./devices";
 import { layoutProblems, reachableControls, type MainButtons } from "./layoutProblems";
+import { hiddenLanguageMenu } from "./menus";
 import { expect } from "./playground";
 
 const { RAFTPLAY_ACTIONS, RAFTPLAY_SEED } = process.env;
@@ -139,7 +140,7 @@ const goBack: Action = async (page) => {
 };
 
 const switchLanguage: Action = async (page) => {
-  const menu = page.locator("select:has(option[lang=en])").first();
+  const menu = await hiddenLanguageMenu(page);
   const tag = (await menu.inputValue()) === "en" ? "zh-CN" : "en";
   await menu.selectOption(tag, { force: true });
   return `switch to ${tag}`;

@@ -15,7 +15,9 @@ test("a region's life by mouse and keyboard: split, learner, voter, leader, remo
   await page.getByRole("button", { name: "Actions for region 1" }).click();
   await page.getByRole("menuitem", { name: "Split…" }).click();
   await expect(playground.command).toBeFocused();
-  await expect(playground.command).toHaveValue("split ");
+  await expect(playground.command).toHaveValue("split m");
+  await expect(page.getByText("The new region will begin at this key")).toBeVisible();
+  // The key is selected, so typing replaces it.
   await page.keyboard.type("m");
   await page.keyboard.press("Enter");
   await expect(playground.command).toHaveValue("");

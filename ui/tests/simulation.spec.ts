@@ -115,7 +115,7 @@ test.describe("without the core", () => {
     await page.evaluate(() => localStorage.setItem("raftplay", "{}"));
     await page.reload();
     await expect(page.getByRole("alert")).toContainText("could not be loaded");
-    await expect(page.getByRole("button", { name: "Next event" })).toBeDisabled();
+    await expect(page.getByRole("button", { name: "Tick" })).toBeDisabled();
   });
 
   test("a browser without WebAssembly is reported in a sentence", async ({ page }) => {

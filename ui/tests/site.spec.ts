@@ -55,7 +55,7 @@ test("runs after at most 4 MB, offers nothing that needs a server, and plays les
   await playground.pause();
   expect(host.requests.reduce((sum, { bytes }) => sum + bytes, 0)).toBeLessThan(4_000_000);
   await expect(page.getByText("This site cannot show a live cluster.")).toBeVisible();
-  await expect(page.getByRole("group", { name: "Source" }).getByRole("button")).toHaveText([/Learn/, /Simulation/, /Explain logs/]);
+  await expect(page.getByRole("group", { name: "Source" }).getByRole("button")).toHaveText(["Playground", "Learn"]);
 
   await page.clock.install();
   await playground.button("Learn").click();

@@ -1,6 +1,7 @@
 /** The paused stage at random instants. RAFTPLAY_SEED chooses other instants, and RAFTPLAY_ACTIONS more of them. */
 import { overlaps } from "../src/view/pictures/stage/layout/geometry";
 import { Dice } from "../tools/testing/dice";
+import { hiddenLanguageMenu } from "./menus";
 import { expect, test } from "./playground";
 import { stageProblems } from "./stageProblems";
 
@@ -40,7 +41,7 @@ for (const stores of [3, 5, 9]) {
   test(`with ${stores} stores, no text on the stage covers another or leaves it (RAFTPLAY_SEED=${seed})`, async ({ playground, page }) => {
     const dice = new Dice(1000 * seed + stores);
     const names = Array.from({ length: stores }, (_, at) => `S${at + 1}`);
-    const language = page.locator("select:has(option[lang=en])");
+    const language = await hiddenLanguageMenu(page);
     await playground.open();
     await playground.openNewRun();
     await page.getByRole("radio", { name: String(stores), exact: true }).check({ force: true });
@@ -56,8 +57,8 @@ for (const stores of [3, 5, 9]) {
       const millis = dice.pick([1, 20, 40, 60, 1500]) + dice.below(20);
       // Each condition differs from the one before, whose pause the page still names.
       await playground.until(`${millis}.${action % 10} ms pass`);
-      await language.selectOption(action % 2 === 0 ? "en" : "zh-CN");
-      await expect(page.locator("html")).toHaveAttribute("lang", action % 2 === 0 ? "en" : "zh-CN");
+      await language.selectOption(action % 2 === 0 ? "en" : "zh-CN", { force: true });
+      await expect(page.locator("html")).toHaveAttribute("lang", action % 2 === 0 ? "en" : "zh-CN", { force: true });
       for (const size of [phone, dice.pick(laptops)]) {
         await page.setViewportSize(size);
         const problems = await page.evaluate(stageProblems, size !== phone && stores <= 5);

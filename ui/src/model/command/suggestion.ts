@@ -24,9 +24,7 @@ export function suggestCommand(cluster: Cluster, eventLog: EventLog, regionId: n
   if (busy || nowMicros < lastMicros + quietMicrosMin) return null;
 
   const leader = findLeader(cluster, regionId);
-  const down = cluster.stores.find((s) => !s.up);
-  const restart = down ? { sentence: t("Restart {store}", { store: storeName(down.id) }), command: `restart ${storeName(down.id)}` } : null;
-  if (!leader) return restart;
+  if (!leader) return null;
 
   const name = storeName(leader.storeId);
   const sent = new Set(operations.map((o) => formatRequest(o.operation.request).split(" ")[0]));
@@ -34,8 +32,8 @@ export function suggestCommand(cluster: Cluster, eventLog: EventLog, regionId: n
   if (!sent.has("put")) return { sentence: t("Write something: put city Kyoto"), command: "put city Kyoto" };
   if (!marks.some((m) => m.kind === "storeCrashed")) return { sentence: t("Crash the leader"), command: `crash ${name}` };
   if (!sent.has("get") && key) return { sentence: t("See whether {key} is still there", { key }), command: `get ${key}` };
-  if (restart) return restart;
-  if (changedLinks(cluster.config?.links ?? []).length > 0) return { sentence: t("Repair the network"), command: "repair" };
+  // A fault shows its own remedy.
+  if (cluster.stores.some((s) => !s.up) || changedLinks(cluster.config?.links ?? []).length > 0) return null;
   if (!marks.some((m) => m.kind === "settingsChanged")) return { sentence: t("Cut {store} off from the others", { store: name }), command: `partition ${name}` };
   return null;
 }

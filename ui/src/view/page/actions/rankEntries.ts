@@ -43,7 +43,8 @@ export function rankEntries<Found extends Entry>(entries: readonly Found[], quer
     processTerm: (word) => (fillers.has(word) ? null : singular(word)),
   });
   index.addAll(searched.map((entry, id) => ({ ...entry, id })));
-  const isWholeName = ({ name }: Entry): boolean => wordsOf(name).join() === words.join();
+  const wholeNames = [words, words.filter((word) => word !== named?.toLowerCase())].map((some) => some.join());
+  const isWholeName = ({ name }: Entry): boolean => wholeNames.includes(wordsOf(name).join());
   const weight = (entry: Entry): number => (isWholeName(entry) ? 100 : 1) * (entry.isMinor || entry.refusal ? 0.3 : entry.isCode ? 0.7 : 1);
   const results = index.search(query, {
     boost: { name: 3, keywords: 2 },

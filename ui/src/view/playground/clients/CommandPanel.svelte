@@ -131,6 +131,8 @@
     error = "";
     confirmation = hint;
     takeFocus(input);
+    // With a hint, the last word is only a suggestion.
+    if (hint) void tick().then(() => input.setSelectionRange(text.lastIndexOf(" ") + 1 || text.length, text.length));
   }
 
   /** Sends an example from the help. One that would change a real cluster waits for Enter, because there is no way back. */

@@ -28,7 +28,7 @@
 
 {#if faults.length > separateMax}
   <button class="btn" type="button" onclick={(event) => press(event, healAll)}>
-    <small>{tn(faults.length, "{count} active fault", "{count} active faults")}</small>
+    <small class={{ "visually-hidden": isSmallScreen() }}>{tn(faults.length, "{count} active fault", "{count} active faults")}</small>
     {t("Heal all")}
   </button>
 {:else}
@@ -41,7 +41,7 @@
       onmouseleave={() => sharedSelection.hover({ kind: "none" })}
       onclick={(event) => press(event, () => repair(fault))}
     >
-      <small class="ellipsis">{fault.description}</small>
+      <small class={isSmallScreen() ? "visually-hidden" : "ellipsis"}>{fault.description}</small>
       {labelOf(fault)}
     </button>
   {/each}
@@ -69,11 +69,6 @@
     .btn {
       padding-inline: 0.3rem;
       font-size: 0.925rem;
-    }
-
-    small {
-      position: absolute;
-      clip-path: inset(50%);
     }
   }
 </style>
