@@ -242,13 +242,49 @@ func TestMistakesGetASuggestion(t *testing.T) {
 		"S1 leads then":                    `the condition ends too early: write, for example, "two stores lead"`,
 		"(S1 leads":                        `the condition needs a ")"`,
 		"S1 leads)":                        `the condition has ")" too many`,
-		"S5's term is":                     `there is no condition "S5's term is". Did you mean "S5 leads"?`,
+		"S5's term is":                     `there is no condition "S5's term is"`,
 		"60001 min pass":                   `the condition waits too long: a run can last at most 1,000 hours of virtual time`,
 		"not (S1 leads for 99999999999999999999999.5 s)": `the condition waits too long: a run can last at most 1,000 hours of virtual time`,
 		strings.Repeat("(", 2_000):                       `the condition is longer than 1000 characters`,
 	} {
 		if _, err := condition.Parse(text); err == nil || err.Error() != want {
 			t.Errorf("%.50s: %v", text, err)
+		}
+	}
+}
+
+func TestASuggestionMeansWhatWasTyped(t *testing.T) {
+	for text, want := range map[string]string{
+		"two stroes leed":          "two stores lead",
+		"tow stores lead":          "two stores lead",
+		"S2 down":                  "S2 is down",
+		"S1 and S2 conected":       "S1 and S2 are connected",
+		"entry 3 committed":        "entry 3 is committed",
+		"Can three stores be down": "three stores are down",
+		"can two stores lead":      "two stores lead",
+		"log = leed on all storse": "log = leed on all stores",
+
+		"Can two leaders exist at the same time": "",
+		"two stores lead at the same time":       "",
+		"a committed write is lost":              "",
+		"an entry is lost":                       "",
+		"S1 dead":                                "",
+		"S1 is unpaused":                         "",
+		"S1 is not up":                           "",
+		"all logs are unequal":                   "",
+		"entry 3 is uncommitted":                 "",
+		"ten stores lead":                        "",
+		"can the answer be wrong":                "",
+		"can":                                    "",
+		`S1 "" leeds`:                            "",
+	} {
+		_, err := condition.Parse(text)
+		if err == nil {
+			t.Fatalf("%q is a condition", text)
+		}
+		_, got, _ := strings.Cut(err.Error(), "Did you mean ")
+		if got = strings.Trim(got, `"?`); got != want {
+			t.Errorf("%q: got the suggestion %q, want %q", text, got, want)
 		}
 	}
 }

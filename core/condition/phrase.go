@@ -33,15 +33,15 @@ type phrase struct {
 
 // parsePhrase returns the phrase at the beginning of words, and the words that follow.
 func parsePhrase(words []word) (*phrase, []word, error) {
-	for i := range forms {
-		p := &phrase{form: &forms[i], howMany: atLeastOne, count: atLeastOne}
-		if rest, ok := p.match(words); ok && endsPhrase(rest) {
-			return p, rest, nil
-		}
+	if p, rest := matchForm(words); p != nil {
+		return p, rest, nil
 	}
 	var given []string
+	isList := true
 	for i, w := range words {
-		if i > 0 && endsPhrase(words[i:]) {
+		// The "and" in "S1 and S2 lead" does not end the phrase.
+		isList = isList && (w.store() > 0 || w.word == "and" || w.word == ",")
+		if i > 0 && !isList && endsPhrase(words[i:]) {
 			break
 		}
 		given = append(given, w.text)
@@ -54,7 +54,21 @@ func parsePhrase(words []word) (*phrase, []word, error) {
 		name := strings.ToUpper(words[at].word)
 		return nil, nil, fmt.Errorf("there can be no store %s: stores are numbered from S1 to S%d", name, storesMax)
 	}
-	return nil, nil, fmt.Errorf("there is no condition %q. Did you mean %q?", text, suggest(words[:len(given)], text))
+	if meant := suggest(words[:len(given)]); meant != "" {
+		return nil, nil, fmt.Errorf("there is no condition %q. Did you mean %q?", text, meant)
+	}
+	return nil, nil, fmt.Errorf("there is no condition %q", text)
+}
+
+// matchForm returns the phrase at the beginning of words, or nil, and the words that follow.
+func matchForm(words []word) (*phrase, []word) {
+	for i := range forms {
+		p := &phrase{form: &forms[i], howMany: atLeastOne, count: atLeastOne}
+		if rest, ok := p.match(words); ok && endsPhrase(rest) {
+			return p, rest
+		}
+	}
+	return nil, nil
 }
 
 // endsPhrase reports whether a phrase can end before words.
@@ -158,70 +172,6 @@ func (p *phrase) matchStores(words []word, noun string, isSubject bool) int {
 		i++
 	}
 	return i
-}
-
-// suggest returns the phrase that is most similar to the given one, with its stores and numbers.
-func suggest(words []word, text string) string {
-	best, least := "", len(text)+1_000
-	for i := range forms {
-		candidate := forms[i].example(words)
-		if d := distance(strings.ToLower(candidate), strings.ToLower(text)); d < least {
-			best, least = candidate, d
-		}
-	}
-	return best
-}
-
-// example returns the form's words with the stores and numbers of others.
-func (f *form) example(given []word) string {
-	words := strings.Fields(f.words)
-	switch {
-	case words[0] != "two" || len(given) == 0:
-	case given[0].number() >= 0 || given[0].word == "all":
-		words[0], given = given[0].text, given[1:]
-	case given[0].store() > 0 && isSet(word{word: normalize(words[1])}):
-		switch words[2] {
-		case "have":
-			words[2] = "has"
-		case "are":
-			words[2] = "is"
-		default:
-			words[2] += "s"
-		}
-		words = words[1:]
-		words[0], given = given[0].text[:2], given[1:]
-	}
-	for i := range words {
-		w := word{text: words[i], word: normalize(words[i])}
-		for j, g := range given {
-			if w.store() > 0 && g.store() > 0 || w.text == "3" && g.number() > 0 {
-				words[i], given = g.text, given[j+1:]
-				break
-			}
-		}
-	}
-	return strings.Join(words, " ")
-}
-
-// distance returns how many characters must be inserted, removed or replaced to get from one text to the other.
-func distance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			replaced := diagonal
-			if a[i] != b[j] {
-				replaced++
-			}
-			diagonal = row[j+1]
-			row[j+1] = min(replaced, row[j]+1, diagonal+1)
-		}
-	}
-	return row[len(b)]
 }
 
 // isTrue reports whether the phrase is true now.

@@ -37,7 +37,7 @@ export function withValue(line: string, limits: CommandLimits, begun: string): s
   return parseCommand(command, limits).kind === "invalid" ? "" : command;
 }
 
-/** The simulation reads conditions, and names the nearest one in its refusal. */
+/** The simulation reads conditions, and its refusal has the correction of a typo. */
 function correctCondition(line: string, sentence: string): string {
   const [, wrong, right] = /no condition "(.*)"\. Did you mean "(.*)"\?/.exec(sentence) ?? [];
   const plain = wrong ? plainCondition(line) : "";

@@ -1,6 +1,6 @@
 /** The questions that can be clicked under "Can this happen?". To the search, each is only a condition and a configuration. */
 import { clone } from "@bufbuild/protobuf";
-import { msg, type Message } from "../../i18n";
+import { msg, say, type Message } from "../../i18n";
 import { Bug } from "../../pb/sessionpb/v1/fault_pb";
 import { ConfigSchema, type Config } from "../../pb/sessionpb/v1/run_pb";
 import type { RuleId } from "../decisions/ruleId";
@@ -61,6 +61,17 @@ export const questions: readonly Question[] = [
     stores: 3,
   },
 ];
+
+const lettersOf = (text: string): string =>
+  text
+    .normalize("NFKC")
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N}]/gu, "");
+
+/** The question with exactly these words, in English or in the page's language. Case and punctuation do not matter. */
+export function findQuestion(typed: string): Question | undefined {
+  return questions.find(({ title }) => [title.text, say(title)].map(lettersOf).includes(lettersOf(typed)));
+}
 
 /** All questions follow the paper, because that is the Raft about which people ask them. */
 export function configFor({ stores }: Question, defaults: Config, seed: bigint, change?: Bug): Config {

@@ -63,6 +63,10 @@
   }
 </script>
 
+{#snippet listLink()}
+  <button class="as-link" type="button" onclick={showConditions}>{t("List all commands and conditions")}</button>
+{/snippet}
+
 <Dialog bind:open={dialogs.find} title={t("Can this happen?")}>
   <p class="muted">{t("raftplay tries random runs, with faults that Raft tolerates, and shows you a short one in which it happens.")}</p>
   {#if refusal}<p class="bad" role="alert">{refusal}</p>{/if}
@@ -91,7 +95,12 @@
     <p id="find-hint" class="hint">
       {#if error}
         <span class="bad" role="alert">{error}</span>
-        {#if offer}<span class="muted">{t("Press Enter to search for that.")}</span>{/if}
+        {#if offer}
+          <span class="muted">{t("Press Enter to search for that.")}</span>
+        {:else}
+          <span class="muted">{t("raftplay understands only its conditions, and the questions below.")}</span>
+          {@render listLink()}
+        {/if}
       {:else if candidates.length > 0}
         {#each candidates as word, at (word)}
           <button class="as-link mono" type="button" tabindex="-1" translate="no" onclick={() => complete(word)}>
@@ -99,7 +108,7 @@
           </button>
         {/each}
       {:else}
-        <button class="as-link" type="button" onclick={showConditions}>{t("List all commands and conditions")}</button>
+        {@render listLink()}
       {/if}
     </p>
   </form>

@@ -19,6 +19,7 @@ import {
 } from "../../../../tools/testing/page";
 import { searchLimit } from "../../../../tools/testing/processSearch";
 import { until as waitFor } from "../../../../tools/testing/processWorker";
+import { questions } from "../../../model/find/questions";
 import { bugGroups, isExamChange } from "../../../model/words/describe/plantedBugs";
 import { Bug } from "../../../pb/sessionpb/v1/fault_pb";
 import { openComparison } from "../compare/openComparison";
@@ -104,6 +105,32 @@ test("a condition that cannot be read is refused where it was typed, and one tha
   await shown();
   expect(textOf(find("tabpanel"))).toContain("It is true already.");
   expect(onScreen.branches).toHaveLength(1);
+});
+
+test.each(["Can two leaders exist at the same time?", "a committed write is lost"])(
+  "%s is not turned into another question",
+  async (typed) => {
+    await click("Can this happen?");
+    const field = find("textbox", /^Search from/) as HTMLInputElement;
+    await fill(field, typed);
+    await click("Find");
+    await click("Find");
+    expect(alert()).toBe(`There is no condition "${typed.replace("?", "")}".`);
+    expect(field.value).toBe(typed);
+    expect(finder.asked).toBeNull();
+  },
+);
+
+test("each listed question can be typed", async () => {
+  searchLimit.millisMax = 0;
+  for (const [at, question] of questions.entries()) {
+    await click("Can this happen?");
+    const { text } = question.title;
+    await fill(find("textbox", /^Search from/), at % 2 === 0 ? text : text.toLowerCase().replace("?", ""));
+    await click("Find");
+    expect(finder.asked?.question).toBe(question);
+    finder.close();
+  }
 });
 
 test("what Raft rules out names its property, and happens with a changed rule", async () => {

@@ -1,7 +1,7 @@
 /** The playground's search: what was asked, how far it has got, and what it has found. There is one at a time. */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { say, t, WordedError, type Wording } from "../../../i18n";
-import { configFor, type Question } from "../../../model/find/questions";
+import { configFor, findQuestion, type Question } from "../../../model/find/questions";
 import { sentenceFromCore } from "../../../model/words/describe/names";
 import { bugDescriptions } from "../../../model/words/describe/plantedBugs";
 import { joinSentences } from "../../../model/words/format";
@@ -58,9 +58,17 @@ class Finder {
     return start !== undefined && !question && !onScreen.branches.some((branch) => passesThrough(branch, start));
   });
 
-  /** Searches from the instant on the stage. Resolves with null if it was refused, and a notice then says why. */
+  /**
+   * Searches from the instant on the stage, unless the text is one of the listed questions. Resolves with null if it was refused, and a
+   * notice then says why.
+   */
   async findCondition(text: string, condition: string): Promise<number | null> {
     if (this.#refuses()) return null;
+    const question = findQuestion(text);
+    if (question) {
+      this.answer(question);
+      return 0;
+    }
     const { signal } = onScreen;
     if (!(await playback.checkCondition(condition))) return null;
     await playback.paused();
