@@ -4,7 +4,7 @@ import { Outcome } from "../../../pb/errorpb/v1/errorpb_pb";
 import { RaftCommandRequestSchema, RaftCommandResponseSchema } from "../../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { ConfigSchema } from "../../../pb/sessionpb/v1/run_pb";
 import { encodeText } from "../../state/bytes";
-import { describeClient } from "./client";
+import { countEarlier, describeClient } from "./client";
 import type { Traffic } from "../../state/metricsPoints";
 import { applyEvent } from "../../state/reducer/clusterReducer";
 import { noCluster, type Operation } from "../../state/state";
@@ -75,6 +75,33 @@ describe("a command of the user", () => {
   it("has no answer from any store when the client gives up", () => {
     const error = { outcome: Outcome.MAY_APPLY, reason: { case: "timeout", value: { waitedMicros: 3_000_000n } } } as const;
     expect(clientOf(operation(1, put("a", "1"), { header: { error } }))).toMatchObject({ tone: "unsure", note: "", storeId: 0 });
+  });
+});
+
+describe("the user's earlier commands", () => {
+  const ended = (id: number, city: string, outcome: Outcome) => operation(id, put("city", city), { header: { error: { outcome } } });
+  const listed = (...operations: Operation[]) => clientOf(...operations).earlier.map(({ command, state }) => `${command}: ${state}`);
+
+  it("are listed while they are open, and if they have failed", () => {
+    const operations = [
+      operation(1, put("city", "Oslo"), null, { triedStore: 2 }),
+      ended(2, "Rome", Outcome.NOT_APPLIED),
+      write(3, "Lima", 2n),
+      ended(4, "Bern", Outcome.MAY_APPLY),
+      operation(5, getCity, null),
+      write(6, "Kyoto", 3n),
+    ];
+    expect(listed(...operations)).toEqual([
+      "get city: no answer yet",
+      "put city Oslo: sent again",
+      "put city Bern: outcome unknown",
+      "put city Rome: failed",
+    ]);
+    expect(countEarlier(clientOf(...operations).earlier)).toBe("+2 open, 2 failed");
+  });
+
+  it("lose a failed one when the user sends it again", () => {
+    expect(listed(ended(1, "Rome", Outcome.NOT_APPLIED), write(2, "Rome", 2n))).toEqual([]);
   });
 });
 

@@ -1,4 +1,4 @@
-/** What the client on the stage shows: the user's newest command, and all other clients as one figure. */
+/** What the client on the stage shows: the user's newest command, the earlier ones that have not succeeded, and all other clients as one figure. */
 import { t, tc, tn } from "../../../i18n";
 import { ReadMode } from "../../../pb/raftcmdpb/v1/raftcmdpb_pb";
 import { formatBytes } from "../../state/bytes";
@@ -6,7 +6,8 @@ import { storeName } from "./names";
 import { formatCommand } from "./operations";
 import { formatRequest } from "../../state/requests";
 import { describeResponse } from "./responses";
-import { formatDuration } from "../format";
+import { formatDuration, joinFacts } from "../format";
+import { operationOutcome } from "../../state/operationOutcome";
 import type { Traffic } from "../../state/metricsPoints";
 import { hasSeed } from "../../state/origin";
 import { findMissedWrite, readPairs, writtenPairs, type Pair } from "../../state/staleRead";
@@ -33,6 +34,15 @@ export interface Client {
   readonly redirectedTo: number;
   /** The stores that other commands are using. */
   readonly busyStores: readonly number[];
+  /** The user's other commands that are still open or have failed: the open ones first, and then the newest first. */
+  readonly earlier: readonly EarlierCommand[];
+}
+
+export interface EarlierCommand {
+  readonly command: string;
+  readonly tone: "waiting" | "bad" | "unsure";
+  /** What has become of it, in a word or two. */
+  readonly state: string;
 }
 
 /** For this long after its answer, a command's line to its store stays. */
@@ -76,7 +86,8 @@ export function describeClient(
   const isMine = operation === newest;
   const busyStores = [...new Set(others.map((o) => o.toStore))].filter((id) => id > 0).sort();
   const title = clientTitle(clients, isMine, traffic ? !isQuiet : others.length > 0);
-  const idle = { title, operation, command: "", note: "", written: "", read: "", storeId: 0, redirectedTo: 0, busyStores };
+  const earlier = listEarlier(mine, operation);
+  const idle = { title, operation, command: "", note: "", written: "", read: "", storeId: 0, redirectedTo: 0, busyStores, earlier };
   if (!operation && traffic !== undefined) return { ...idle, ...describeTraffic(traffic) };
   if (!operation) {
     const waiting = others.filter((o) => !o.response && nowMicros - o.startedMicros > recentMicros / 3).length;
@@ -93,7 +104,7 @@ export function describeClient(
   const isSame = (o: Operation): boolean =>
     o.workloadClient === 0 && o.startedMicros >= operation.startedMicros && formatRequest(o.request) === formatRequest(operation.request);
   const seen = own && isMine ? operations.findLast(isSame) : undefined;
-  const { triedStore, response } = seen && !seen.response ? seen : operation;
+  const { triedStore, response } = seen && !seen.response && !operation.response?.header?.error ? seen : operation;
   const toStore = seen?.toStore || operation.toStore;
   const valueOf = (value: Uint8Array | null | undefined): string => (value ? formatBytes(value, 120) : "");
   const asked = { ...idle, command: formatCommand(operation), written: valueOf(writtenPairs(operation)[0]?.value) };
@@ -108,9 +119,10 @@ export function describeClient(
   }
 
   const { tone, text, leader } = describeResponse(response, cluster.peerStores);
-  const reason = response.header?.error?.reason.case;
+  const error = response.header?.error;
   // The client has given up, and no store has answered.
-  const from = reason === "timeout" || reason === "storeStopped" ? 0 : toStore;
+  const isClientsOwn = error && [undefined, "timeout", "storeStopped"].includes(error.reason.case);
+  const from = isClientsOwn ? 0 : toStore;
   const answered = {
     ...asked,
     answer: text,
@@ -132,6 +144,29 @@ export function describeClient(
   const tookMicros = timed ? timed.endedMicros - timed.startedMicros : 0;
   const note = from === 0 ? "" : describeSource(storeName(from), tookMicros, response.header?.readMode);
   return { ...answered, tone, note, storeId };
+}
+
+/** A failed command is no longer listed once the user has sent it again. */
+function listEarlier(mine: readonly Operation[], shown: Operation | null): EarlierCommand[] {
+  const unsettled = mine.filter((o) => o !== shown && operationOutcome(o) !== "ok").reverse();
+  if (unsettled.length === 0) return [];
+  const lastSent = new Map(mine.map((o) => [formatRequest(o.request), o]));
+  const open = unsettled.filter((o) => !o.response);
+  const failed = unsettled.filter((o) => o.response && lastSent.get(formatRequest(o.request)) === o);
+  return [...open, ...failed].map((o): EarlierCommand => {
+    const command = formatCommand(o);
+    if (!o.response) return { command, tone: "waiting", state: o.triedStore && o.toStore ? t("sent again") : t("no answer yet") };
+    return operationOutcome(o) === "unknown"
+      ? { command, tone: "unsure", state: t("outcome unknown") }
+      : { command, tone: "bad", state: tc("a command", "failed") };
+  });
+}
+
+/** For where there is no room to list them: "+2 open, 1 failed". */
+export function countEarlier(earlier: readonly EarlierCommand[]): string {
+  const open = earlier.filter(({ tone }) => tone === "waiting").length;
+  const failed = earlier.length - open;
+  return `+${joinFacts([open > 0 && t("{number} open", { number: open }), failed > 0 && t("{number} failed", { number: failed })])}`;
 }
 
 function describeTraffic(traffic: Traffic | null): Pick<Client, "tone" | "answer"> & Partial<Client> {

@@ -2,8 +2,8 @@
 <script lang="ts">
   import { untrack } from "svelte";
   import { t } from "../../../../i18n";
-  import type { Client } from "../../../../model/words/describe/client";
-  import { joinFacts } from "../../../../model/words/format";
+  import { countEarlier, type Client } from "../../../../model/words/describe/client";
+  import { joinFacts, withDetail } from "../../../../model/words/format";
   import { noSelection, type Selection } from "../../../../model/navigation/selection";
   import { isValue } from "../../../../model/state/shownKeys";
   import { canvasTheme } from "../../../widgets/canvasTheme.svelte";
@@ -35,15 +35,18 @@
   const { client, room, curveTo, isLastStep, recedes, term, pointedAt, hovered, onselect, onpoint }: Props = $props();
 
   interface Line {
-    readonly kind: "title" | "command" | "answer" | "note";
+    readonly kind: "title" | "command" | "answer" | "note" | "earlier";
     readonly text: string;
     readonly x: number;
     readonly y: number;
     readonly size: number;
+    /** Of an earlier command. */
+    readonly tone?: Client["tone"];
   }
 
   const pad = 10;
-  const { title, command, answer, note, tone, storeId, redirectedTo, written, read } = $derived(client);
+  const { title, command, answer, note, tone, storeId, redirectedTo, written, read, earlier } = $derived(client);
+  const earlierTexts = $derived(earlier.map(({ command, state }) => withDetail(command, state)));
   const gap = 8;
   const linePixels = 17;
   const framePixels = 19;
@@ -52,33 +55,39 @@
 
   /** As in the styles below. */
   function measureAs(kind: Line["kind"], size: number): (text: string) => number {
-    const face = kind === "command" ? "mono" : kind === "note" && tone !== "stale" ? "plain" : "bold";
+    const face = kind === "command" ? "mono" : kind === "earlier" || (kind === "note" && tone !== "stale") ? "plain" : "bold";
     return (text) => canvasTheme.measure(text, size, face);
   }
 
   /** One part below the other beside the stores; two lines of two parts below them. */
   const lines = $derived.by((): readonly Line[] => {
     if (!room.beside) {
-      const pair = (y: number, [first, second]: Line["kind"][], a: string, b: string, restSize: number): Line[] => {
+      const pair = (y: number, [first, second]: Line["kind"][], a: string, b: string, restSize: number, taken = 0): Line[] => {
         const size = !b && measureAs(first, 13)(a) > inner ? 12 : 13;
         const [widthOf, widthOfRest] = [measureAs(first, size), measureAs(second, restSize)];
-        const text = fitText(a, b ? Math.max(inner - Math.ceil(widthOfRest(b)) - gap - 1, 110) : inner, widthOf);
+        const text = fitText(a, b ? Math.max(inner - taken - Math.ceil(widthOfRest(b)) - gap - 1, 110) : inner, widthOf);
         const x = pad + Math.ceil(widthOf(text)) + gap;
-        const rest = fitText(b, room.width - pad - x, widthOfRest);
+        const rest = fitText(b, room.width - pad - taken - x, widthOfRest);
         return [
           { kind: first, text, x: pad, y, size },
           { kind: second, text: rest, x, y, size: restSize },
         ];
       };
+      // The earlier commands are at the end of the first line: by name if they fit, and otherwise as a count.
+      const widthOf = measureAs("earlier", 12);
+      const free = inner - measureAs("title", 13)(title) - measureAs("command", 13)(command) - 3 * gap;
+      const text = widthOf(joinFacts(earlierTexts)) <= free || earlier.length === 0 ? joinFacts(earlierTexts) : countEarlier(earlier);
+      const width = Math.ceil(widthOf(text));
       return [
-        ...pair(18, ["title", "command"], title, command, 13),
+        ...pair(18, ["title", "command"], title, command, 13, text ? width + gap : 0),
         ...pair(37, ["answer", "note"], answer, countColumns(answer) > 24 && tone !== "stale" ? "" : note && `· ${note}`, 12),
+        ...(text ? [{ kind: "earlier", text, x: room.width - pad - width, y: 18, size: 12, tone: earlier[0].tone } as const] : []),
       ];
     }
     const answerSize = command && measureAs("answer", 17)(answer) <= inner ? 17 : 13;
     // Each part has one line. Those that the room has beyond that go to the parts that matter most.
-    let spareLines =
-      Math.floor((room.y + room.height - top - framePixels) / linePixels) - [title, command, answer, note].filter(Boolean).length;
+    const parts = [title, command, answer, note, earlier.length].filter(Boolean).length;
+    let spareLines = Math.floor((room.y + room.height - top - framePixels) / linePixels) - parts;
     const part = (kind: Line["kind"], text: string, size: number, linesMax: number): Omit<Line, "y">[] => {
       const texts = wrapText(text, inner, Math.min(linesMax, 1 + Math.max(0, spareLines)), measureAs(kind, size));
       spareLines -= Math.max(0, texts.length - 1);
@@ -87,12 +96,28 @@
     const answerLines = part("answer", answer, answerSize, 4);
     const noteLines = part("note", note, 12.5, 3);
     const commandLines = part("command", command, 13, 3);
+    const titleLines = part("title", title, 14, 2);
     let y = 4;
-    return [...part("title", title, 14, 2), ...commandLines, ...answerLines, ...noteLines].map((line) => ({
+    return [...titleLines, ...commandLines, ...answerLines, ...noteLines, ...listEarlier(1 + Math.max(0, spareLines))].map((line) => ({
       ...line,
       y: (y += line.size + 4),
     }));
   });
+
+  /** As many earlier commands as fit are named, and the rest are counted. */
+  function listEarlier(linesMax: number): Omit<Line, "y">[] {
+    const widthOf = measureAs("earlier", 12);
+    const lineOf = (text: string, tone: Client["tone"]): Omit<Line, "y"> => ({ kind: "earlier", text, x: pad, size: 12, tone });
+    const listed: Omit<Line, "y">[] = [];
+    for (const [at, { command, state, tone }] of earlier.entries()) {
+      const texts = widthOf(earlierTexts[at]) <= inner ? [earlierTexts[at]] : [fitText(command, inner, widthOf), state];
+      const countLines = at < earlier.length - 1 ? 1 : 0;
+      if (listed.length + texts.length + countLines > linesMax) return [...listed, lineOf(countEarlier(earlier.slice(at)), tone)];
+      listed.push(...texts.map((text) => lineOf(text, tone)));
+    }
+    return listed;
+  }
+
   const height = $derived(room.beside ? Math.max(cardHeightMin, lines[lines.length - 1].y + 10) : room.height);
 
   const curve = $derived(curveTo(storeId));
@@ -146,19 +171,19 @@
     class="card"
     role={onselect ? "button" : "img"}
     tabindex={onselect ? 0 : undefined}
-    aria-label={t("Client on the stage: {facts}", { facts: joinFacts([title, command, answer, note]) })}
+    aria-label={t("Client on the stage: {facts}", { facts: joinFacts([title, command, answer, note, ...earlierTexts]) })}
     transform="translate({room.x} {top})"
     onclick={onselect}
     onkeydown={(event) => (event.key === "Enter" || event.key === " ") && (event.preventDefault(), onselect?.())}
   >
-    <title>{[command, answer, note].filter(Boolean).join("\n")}</title>
+    <title>{[command, answer, note, ...earlierTexts].filter(Boolean).join("\n")}</title>
     <rect class="pointed" x="-4" y="-4" width={room.width + 8} height={height + 8} rx="12" />
     <rect class="body" width={room.width} {height} rx="9" />
     {#each lines as line, at (at)}
       {const value = $derived(valueOf(line))}
       {const of = $derived({ kind: "value", text: value ?? "" } as const)}
       <text
-        class={[line.kind, { named: value && hovered.kind === "value" && isValue(value, hovered.text) }]}
+        class={[line.kind, line.tone, { named: value && hovered.kind === "value" && isValue(value, hovered.text) }]}
         x={line.x}
         y={line.y}
         font-size={line.size}
@@ -256,7 +281,8 @@
   .cargo text {
     font-family: var(--mono);
   }
-  .answer {
+  .answer,
+  .earlier {
     fill: var(--tone);
   }
   .idle .answer {
