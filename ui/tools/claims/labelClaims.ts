@@ -147,10 +147,8 @@ const messageForms = [
   says("do I still lead? for a read", [HEARTBEAT], (m) => m.readContext),
   says("yes, you lead", [HEARTBEAT_RESPONSE], (m) => m.readContext),
   says("snapshot to #{n}", [SNAPSHOT], (m, [index]) => m.snapshotIndex === index),
-  says("snapshot to #{n} {n}% sent", [SNAPSHOT], (m, [index, percent]) => {
-    const share = m.lastChunk ? 1 : Math.min(1, m.snapshotBytes / m.snapshotBytesTotal);
-    return m.snapshotIndex === index && Math.abs(percent - 100 * share) <= 1 && m.lastChunk === (percent === 100);
-  }),
+  says("snapshot to #{n} chunk {n}", [SNAPSHOT], (m, [index, chunk]) => m.snapshotIndex === index && m.chunk === chunk && !m.lastChunk),
+  says("snapshot to #{n} last chunk", [SNAPSHOT], (m, [index]) => m.snapshotIndex === index && m.lastChunk),
   says("snapshot probe", [SNAPSHOT], (m) => m.snapshotSignal === SnapshotSignal.PROBE),
   says("refuses the snapshot", [SNAPSHOT_ACK], (m) => m.reject),
   says("has the snapshot", [SNAPSHOT_ACK], (m) => m.lastChunk && !m.reject),

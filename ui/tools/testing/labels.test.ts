@@ -3,7 +3,8 @@ import { beforeAll, expect, test } from "vitest";
 import { duplicateMessage, reverseVote } from "../../src/model/actions/builders";
 import { extendEventLog, startEventLog } from "../../src/model/eventLog/eventLog";
 import { changedEntries, readRecent } from "../../src/model/eventLog/recent";
-import { findLeader } from "../../src/model/state/regions";
+import { buildMap } from "../../src/model/regionMap/regionMap";
+import { findLeader, findSnapshotTo } from "../../src/model/state/regions";
 import type { Message } from "../../src/model/state/state";
 import { labelLeaderCounts, labelVotes } from "../../src/model/words/labels/countLabels";
 import { labelText } from "../../src/model/words/labels/label";
@@ -14,6 +15,7 @@ import { GapSchema, StepUnit } from "../../src/pb/sessionpb/v1/session_pb";
 import { EventBuffer } from "../../src/source/events/eventBuffer";
 import { listMessageLabels } from "../../src/view/pictures/stage/messages/labelledMessages";
 import { describeLastStep } from "../../src/view/pictures/stage/stageLabels";
+import { storeAppearance } from "../../src/view/pictures/stage/stores/storeAppearance";
 import { LiveScript } from "./liveScript";
 import { TypedRun } from "./typedRun";
 
@@ -222,8 +224,25 @@ test("a refused vote has its reason", async () => {
   expect(steps).toContain("S2: refuses, its own log is newer");
 });
 
-test("a snapshot shows how much of it was sent", async () => {
+test("a snapshot of one chunk has no percentage", async () => {
   await prepare("crash S5", "put a 1", "put b 2", "compact");
   const { steps } = await watch(600, "restart S5");
-  expect(steps).toMatch(/S1 to S5: snapshot to #\d 100% sent; S5: installs the snapshot/);
+  expect(steps).toMatch(/S1 to S5: snapshot to #\d; S5: installs the snapshot/);
+});
+
+test("the stage and the map show the same part of a snapshot, and none once it is installed", async () => {
+  await prepare("put a 1", "add store");
+  await run.type("add S6");
+  const seen = new Set<string>();
+  for (let event = 0; event < 400; event++) {
+    await run.step(StepUnit.EVENT);
+    const { cluster } = run;
+    const store = cluster.stores[5];
+    const { snapshotFraction } = storeAppearance(cluster, store, 1);
+    const { percent } = buildMap(cluster, false, 1).rows[5].cells[0];
+    if (percent !== null) expect(snapshotFraction).toBe(percent / 100);
+    if (findSnapshotTo(cluster, 1, 6)) seen.add(`${store.peers[0].applied > 0 ? "installed" : "awaited"} ${percent} ${snapshotFraction}`);
+  }
+  expect([...seen]).toContain("awaited 0 0");
+  expect([...seen].filter((state) => state.startsWith("installed"))).toEqual(["installed null null"]);
 });

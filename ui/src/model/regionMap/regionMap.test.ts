@@ -33,7 +33,9 @@ test("a cell says what the store does in the region", () => {
   const peers = keyframe.stores.map(({ peers }) => peers[0]);
   for (const peer of peers.slice(0, 3)) peer.commit = peer.lastIndex = 9n;
   peers[4].uninitialized = true;
-  keyframe.stores[0].snapshots = [create(SnapshotProgressSchema, { regionId: 1n, toStore: 5n, bytesDone: 21n, bytesTotal: 50n })];
+  keyframe.stores[0].snapshots = [
+    create(SnapshotProgressSchema, { regionId: 1n, toStore: 5n, index: 9n, bytesDone: 21n, bytesTotal: 50n }),
+  ];
   keyframe.config = create(ConfigSchema, { links: [{ fromStore: 7n, toStore: 1n, cut: true }] });
   expect(column(mapOf(keyframe), 0)).toEqual([
     "leader",

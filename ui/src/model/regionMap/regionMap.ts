@@ -1,5 +1,6 @@
 /** The map: a row for each store, and columns of regions in key order. The page, Present and exported pictures all draw it. */
 import { compareBytes } from "../state/bytes";
+import { findAwaitedSnapshot, percentArrived } from "../state/regions";
 import { healths, replicaStates, type Cluster, type Health, type RegionStatus, type ReplicaState, type Store } from "../state/state";
 import { mayOmitPeers, readRegions } from "./regionStatus";
 
@@ -95,11 +96,11 @@ function rankOf({ health, replicas }: RegionStatus): number {
   return healths.indexOf(health) * replicaStates.length + replicas.reduce((worst, s) => Math.min(worst, stateRanks[s]), stateRanks.none);
 }
 
-function buildRows({ stores, allRegions }: Cluster, groups: readonly (readonly RegionStatus[])[], isReported: boolean): MapRow[] {
+function buildRows(cluster: Cluster, groups: readonly (readonly RegionStatus[])[], isReported: boolean): MapRow[] {
+  const { stores, allRegions } = cluster;
   const emptyCell = (): MapCell => ({ state: "none", inState: 0, leaders: 0, replicas: 0, percent: null });
   // An unknown size is NaN, and so is every sum with it.
   const rows = new Map(stores.map((store) => [store.id, { store, cells: groups.map(emptyCell), bytes: 0, isComplete: true }]));
-  const transfers = stores.flatMap(({ up, snapshots }) => (up ? snapshots : []));
   const mayHaveMore = (store: Store): boolean => isReported && (!store.up || (!allRegions && mayOmitPeers(store)));
 
   groups.forEach((group, column) => {
@@ -113,8 +114,8 @@ function buildRows({ stores, allRegions }: Cluster, groups: readonly (readonly R
         cell.replicas++;
         if (storeId === leader) cell.leaders++;
         if (state !== "snapshot") row.bytes += sizeBytes ?? NaN;
-        const transfer = state === "snapshot" && transfers.findLast(({ regionId, to }) => regionId === region.id && to === storeId);
-        if (transfer && transfer.bytesTotal > 0) cell.percent = Math.min(100, Math.floor((100 * transfer.bytesDone) / transfer.bytesTotal));
+        const snapshot = state === "snapshot" && findAwaitedSnapshot(cluster, region.id, storeId);
+        if (snapshot) cell.percent = percentArrived(snapshot);
       });
     }
     if (group.every(isKnown)) return;

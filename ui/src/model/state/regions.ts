@@ -111,6 +111,17 @@ export function findSnapshotTo(cluster: Cluster, regionId: number, storeId: numb
   return undefined;
 }
 
+/** The snapshot that a store has yet to install. Its sender learns only later that the transfer has ended. */
+export function findAwaitedSnapshot(cluster: Cluster, regionId: number, storeId: number): SnapshotTransfer | undefined {
+  const snapshot = findSnapshotTo(cluster, regionId, storeId);
+  return snapshot && (findPeerOn(cluster, storeId, regionId)?.applied ?? 0) < snapshot.index ? snapshot : undefined;
+}
+
+/** How much of a snapshot has arrived, in percent; null if its size is unknown. The size is an estimate, and may be exceeded. */
+export function percentArrived({ bytesDone, bytesTotal }: SnapshotTransfer): number | null {
+  return bytesTotal > 0 ? Math.min(100, Math.floor((100 * bytesDone) / bytesTotal)) : null;
+}
+
 /** The size of all keys and values; null if not all of them are known. */
 export function peerSizeBytes(peer: Peer): number | null {
   if (!listsAllKeys(peer)) return null;

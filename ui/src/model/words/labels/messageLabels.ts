@@ -113,13 +113,12 @@ function labelAppendResponse({ index, reject, term }: Message, refusal: Refusal 
 }
 
 function labelSnapshot(message: Message): Wordings {
-  const { snapshotIndex, snapshotBytes, snapshotBytesTotal, lastChunk } = message;
+  const { snapshotIndex, chunk, lastChunk } = message;
   if (isSnapshotProbe(message) || snapshotIndex === 0) return plain(messageKindLabel(message));
   const upTo = t("snapshot to {entry}", { entry: numberEntries(snapshotIndex) });
-  if (snapshotBytesTotal === 0) return plain(upTo, t("snapshot"));
-  // The total is an estimate, so only the last chunk completes it.
-  const percent = lastChunk ? 100 : Math.min(99, Math.floor((100 * snapshotBytes) / snapshotBytesTotal));
-  return [[[upTo], [t("{percent}% sent", { percent })]], ...plain(t("snapshot {percent}%", { percent }), t("snapshot"))];
+  // The receiver's figure and the map show how much has arrived. A second percentage here would be ahead of theirs.
+  if (lastChunk && chunk <= 1) return plain(upTo, t("snapshot"));
+  return [[[upTo], [lastChunk ? t("last chunk") : t("chunk {chunk}", { chunk })]], ...plain(upTo, t("snapshot"))];
 }
 
 function describeAcknowledgement(message: Message): string {

@@ -4,7 +4,7 @@ import { formatClockRate } from "../../../../model/state/clock";
 import { describeClock, roleLabel, displayRoleLabel, hasKnownTerm, shortStoreName, storeName } from "../../../../model/words/describe";
 import { runningTimer, shownVote } from "../../../../model/decisions/election";
 import { majorities, displayRole, type DisplayRole } from "../../../../model/state/members";
-import { findPeer, findSnapshotTo } from "../../../../model/state/regions";
+import { findAwaitedSnapshot, findPeer, percentArrived } from "../../../../model/state/regions";
 import type { Cluster, Peer, SnapshotTransfer, Store, Timer } from "../../../../model/state/state";
 import { describeVoteCount } from "../../../../model/words/labels/countLabels";
 import { termName } from "../../../widgets/termName";
@@ -35,7 +35,7 @@ export interface StoreAppearance {
 
 export function storeAppearance(cluster: Cluster, store: Store, regionId: number): StoreAppearance {
   const peer = findPeer(store, regionId);
-  const snapshot = findSnapshotTo(cluster, regionId, store.id);
+  const snapshot = findAwaitedSnapshot(cluster, regionId, store.id);
   const votedFor = shownVote(cluster, peer);
   const role = displayRole(store, peer);
   // Programs differ in the terms of pre-votes, so these cannot be counted.
@@ -59,7 +59,7 @@ export function storeAppearance(cluster: Cluster, store: Store, regionId: number
       ...(snapshot ? [describeTransfer(snapshot)] : []),
     ],
     timerFraction: role === "leader" ? 1 : elapsedFraction(runningTimer(store, regionId)),
-    snapshotFraction: snapshot ? (snapshot.bytesTotal > 0 ? Math.min(1, snapshot.bytesDone / snapshot.bytesTotal) : 0) : null,
+    snapshotFraction: snapshot ? (percentArrived(snapshot) ?? 0) / 100 : null,
   };
 }
 
@@ -94,7 +94,8 @@ function describeRole(store: Store, peer: Peer | undefined, role: DisplayRole, r
 }
 
 function describeRoleShort(store: Store, role: DisplayRole, roleText: string, snapshot: SnapshotTransfer | undefined): string {
-  if (snapshot && snapshot.bytesTotal > 0) return t("snapshot {percent}%", { percent: Math.floor((100 * snapshot.bytesDone) / snapshot.bytesTotal) });
+  const percent = snapshot ? percentArrived(snapshot) : null;
+  if (percent !== null) return t("snapshot {percent}%", { percent });
   if (store.paused) return termName("paused");
   return role === "none" ? t("no peer") : role === "waiting" ? t("needs snapshot") : roleText;
 }

@@ -4,7 +4,7 @@ import { runningTimer } from "../../../../model/decisions/election";
 import type { VoterSet } from "../../../../model/decisions/voterSets";
 import { findEffect } from "../../../../model/eventLog/reaction";
 import type { Recent } from "../../../../model/eventLog/recent";
-import { findEntry, findPeer, findSnapshotTo } from "../../../../model/state/regions";
+import { findAwaitedSnapshot, findEntry, findPeer } from "../../../../model/state/regions";
 import type { Cluster, Peer, Store, Timer } from "../../../../model/state/state";
 import { shortStoreName } from "../../../../model/words/describe";
 import { labelLeaderCounts, labelVotes } from "../../../../model/words/labels/countLabels";
@@ -75,7 +75,7 @@ function labelsOf(store: Store, context: StoreContext): StoreLabel[] {
     if (wordings.length > 0) labels.push({ storeId: store.id, kind, wordings, fact, ...kinds[kind] });
   };
   const peer = findPeer(store, regionId);
-  const snapshot = findSnapshotTo(cluster, regionId, store.id);
+  const snapshot = findAwaitedSnapshot(cluster, regionId, store.id);
   const { role, isCandidate, votedFor, roleTextShort, votesShort } = storeAppearance(cluster, store, regionId);
   const step = recent.steps.find(({ storeId }) => storeId === store.id);
   const note = context.notes?.get(store.id);
@@ -87,7 +87,7 @@ function labelsOf(store: Store, context: StoreContext): StoreLabel[] {
   for (const line of describeConditions(store, context.nowMicros, context.owners?.get(store.id))) {
     if (!isSmall || line !== roleTextShort) add("condition", plain(line, fitText(line, conditionColumnsMin)));
   }
-  const isReceiving = snapshot && snapshot.bytesTotal > 0 && (peer?.applied ?? 0) < snapshot.index;
+  const isReceiving = snapshot && snapshot.bytesTotal > 0;
   if (isReceiving && !isSmall) add("condition", [[[describeTransfer(snapshot)], [tc("bytes", "received")]], [[roleTextShort]]]);
   add("half", labelHalves(context.voterSets.filter(({ voters }) => voters.includes(store.id))));
   if (!peer || !store.up) return labels;
