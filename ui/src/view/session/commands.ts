@@ -14,6 +14,7 @@ import { current } from "./current.svelte";
 import { intervention } from "./intervention.svelte";
 import { notices, type Notice } from "./notices.svelte";
 import { onScreen } from "./onScreen.svelte";
+import { playback } from "./playback";
 import { stepping } from "./stepping.svelte";
 
 /** The stores that were to crash at their next write, and will not after this action. */
@@ -22,6 +23,15 @@ function crashesCancelledBy({ action }: Action, cluster: Cluster): number[] {
   const { storeIds } = action.value;
   const healed = cluster.stores.filter(({ id }) => storeIds.length === 0 || storeIds.includes(BigInt(id)));
   return healed.filter(({ crashMoment }) => crashMoment !== CrashMoment.UNSPECIFIED).map(({ id }) => id);
+}
+
+/** An action in the past seems to have erased all that followed. The notice outlasts the next action, which may be part of the same command. */
+function tellOfBranch(oldBranchId: number): void {
+  const { runNumber } = onScreen;
+  notices.inform(() => t("You have acted in the past, which starts a new branch. The old future is kept."), {
+    label: () => t("Go back to it"),
+    run: () => void (onScreen.runNumber === runNumber && playback.switchBranch(oldBranchId)),
+  });
 }
 
 /** An action that depends on a run's settings is a function, so that each of two runs keeps its own. */
@@ -55,6 +65,7 @@ class Commands {
     // The comparison may have ended meanwhile.
     const other = findOther();
     const before = onScreen.seq;
+    const branchBefore = onScreen.status?.branchId;
     const { activity } = current;
     const cancelled = crashesCancelledBy(action, cluster);
     const sendHere = () => current.send({ case: "act", value: { action } });
@@ -77,6 +88,8 @@ class Commands {
     intervention.note(action.action.case === "propose" ? null : { what: action, ...events });
     if (current.simulation && !onScreen.playing && !announceImportant(before)) announceShownEvent();
     notices.dismiss(this.#notice);
+    if (activity.ownsRun && !activity.guided && !other && branchBefore && onScreen.status?.branchId !== branchBefore)
+      tellOfBranch(branchBefore);
     if (cancelled.length > 0) {
       this.#notice = notices.inform(() => {
         const stores = storeNames(cancelled);

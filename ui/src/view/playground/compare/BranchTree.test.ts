@@ -22,6 +22,7 @@ import { RunSchema } from "../../../pb/sessionpb/v1/run_pb";
 import { StateViewer } from "../../../source/stateViewer";
 import { changeRule } from "../rules/changeRules";
 import { commands } from "../../session/commands";
+import { notices } from "../../session/notices.svelte";
 import { onScreen } from "../../session/onScreen.svelte";
 import { playback } from "../../session/playback";
 import { runs } from "../../session/runs";
@@ -48,6 +49,20 @@ async function reload(): Promise<void> {
   await simulation.completeRestore(atExit, undefined);
   await settle();
 }
+
+test("an action in the past says that the old future is kept, and its branch has the command's name", async () => {
+  await until("a store leads");
+  await send("crash S4");
+  expect(notices.all).toEqual([]);
+  const { seq } = onScreen;
+  await click("Previous event");
+  await send("put city Oslo");
+  expect(notices.current?.sentence).toContain("The old future is kept.");
+  await click("Go back to it");
+  expect([onScreen.status?.branchId, onScreen.seq]).toEqual([1, seq]);
+  await click("Branches");
+  expect(listed()[1]).toMatch(/^put city Oslo/);
+});
 
 test("a deleted branch is neither counted nor listed, not even while the run is repeated", async () => {
   await branchAtStart("crash S4");

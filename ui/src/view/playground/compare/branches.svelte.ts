@@ -1,6 +1,7 @@
 /** The branches of the run as the user knows them: with names, and without deleted ones. */
 import { t } from "../../../i18n";
-import { clientName, storeName } from "../../../model/words/describe";
+import { shorten } from "../../../model/state/bytes";
+import { formatCommand, storeName } from "../../../model/words/describe";
 import type { LoggedEvent } from "../../../model/eventLog/loggedEvent";
 import { eventSentence } from "../../../model/words/describe/events";
 import type { Run } from "../../../pb/sessionpb/v1/run_pb";
@@ -11,6 +12,7 @@ import { runs } from "../../session/runs";
 import { Reading } from "./reading";
 
 const searchedEvents = 1000;
+const nameLengthMax = 60;
 
 export interface ListedBranch {
   readonly id: number;
@@ -67,7 +69,7 @@ function defaultName(run: KnownRun | undefined, branch: Branch): string {
   return known.event ? describeBriefly(known.event) : t("Branch {id}", { id });
 }
 
-/** "S1 crashes", without "1 unsynced batch is lost". */
+/** "S1 crashes", without "1 unsynced batch is lost". A command is named as it was typed. */
 function describeBriefly(event: LoggedEvent): string {
   const store = storeName(event.storeId);
   const { operation } = event.context;
@@ -78,12 +80,9 @@ function describeBriefly(event: LoggedEvent): string {
       return t("{store} is paused", { store });
     case "storeStarted":
       return t("{store} restarts", { store });
-    case "settingsChanged":
-      return t("Settings change");
     case "operationStarted":
-      if (!operation?.toStore) return eventSentence(event);
-      return t("{client} sends {store} a command", { client: clientName(operation.workloadClient), store: storeName(operation.toStore) });
+      return operation?.workloadClient === 0 ? shorten(formatCommand(operation), nameLengthMax) : eventSentence(event);
     default:
-      return eventSentence(event);
+      return shorten(eventSentence(event), nameLengthMax);
   }
 }
