@@ -195,6 +195,21 @@ describe("the compact form", () => {
     expect(layoutSlideTable([log(1, upTo(3))], 28, {}, false).isCompact).toBe(false);
   });
 
+  it.each([4, 5, 7, 12])("of %i entries uses its width, and drops the values only where three letters do not fit", (entries) => {
+    const logs = [
+      log(
+        1,
+        upTo(entries, () => 2).map(({ index }) => put(index, 2, "Oslo")),
+      ),
+    ];
+    for (let width = 320; width <= laptop; width += 10) {
+      const table = layoutTable(logs, width);
+      if (!table.isCompact) continue;
+      expect(width - totalWidth(table)).toBeLessThanOrEqual(entries + 5);
+      expect(labels(table, 0)[0]).toMatch(table.widths[0] >= 48 ? /^2 Os/ : /^2$/);
+    }
+  });
+
   it("shows as many given entries as fit", () => {
     const given = upTo(50).map(({ index, term }) => ({ ...empty(index, term), type: EntryType.UNSPECIFIED }));
     const table = layoutTable([log(1, given)], phone);

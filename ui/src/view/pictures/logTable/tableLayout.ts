@@ -12,7 +12,7 @@ import { countColumns, fitText } from "../../widgets/fitText";
 
 export interface TableLayout extends LogTable {
   readonly isNarrow: boolean;
-  /** Entries show only their terms. mayBeCompact: that form shows columns which the other one hides. */
+  /** Entries show their terms as bare numbers, and values only if these fit. mayBeCompact: that form shows columns which the other one hides. */
   readonly isCompact: boolean;
   readonly mayBeCompact: boolean;
   readonly headerWidth: number;
@@ -29,10 +29,11 @@ const characterWidth = 7.25;
 export const cellGap = 9;
 /** A cell's border and padding, on both sides together. */
 const cellInset = 8;
-/** The same two for the compact form, and the width beyond which its cells stop growing. */
+/** The same two for the compact form. */
 export const compactGap = 4;
 const compactInset = 7;
-const compactWidthMax = 44;
+/** A value that is cut to less says nothing. */
+const valueColumnsMin = 3;
 const narrowWidthMax = 560;
 const entryWidthMax = 168;
 const statuses = ["leader", "follower", "candidate", "pre-candidate", "learner", "down", "paused", "stopped", "unknown"] as const;
@@ -100,7 +101,7 @@ export function layoutTable(logs: readonly StoreLog[], width: number, needs: Nee
   const snapshotColumns = Math.max(8, countColumns(t("snapshot"))) + (narrow ? 0 : digits + 2);
   const snapshotWidth = logs.some((log) => log.firstIndex > 1) ? Math.max(0, cellWidth(snapshotColumns) - elidedWidth) : 0;
   const fitsWhole = newest * cellWidth(termDigits + 7) <= available;
-  const compactWidth = Math.min(compactWidthMax, Math.floor(available / newest));
+  const compactWidth = Math.floor(available / newest);
   const compactWidthMin = Math.max(termDigits * characterWidth + compactInset + compactGap, digits * characterWidth + compactGap);
   const mayBeCompact = !fitsWhole && haveAllTerms(logs) && (compactWidth >= compactWidthMin || areGiven(logs));
   const frame = { isNarrow: narrow, mayBeCompact, headerWidth, progressColumns, progressWidth };
@@ -134,7 +135,7 @@ export interface Label {
 
 /** The longest label that fits. The value is the last thing to go. */
 export function labelCell(cell: Cell, width: number, isCompact = false): Label {
-  if (isCompact && cell.entry) return { term: String(cell.entry.term), words: "", value: "" };
+  if (isCompact && cell.entry) return labelCompactly(cell.entry, width);
   const characters = Math.floor((width - cellGap - cellInset) / characterWidth);
   if (cell.entry) return labelEntry(cell.entry, characters);
   return {
@@ -142,6 +143,12 @@ export function labelCell(cell: Cell, width: number, isCompact = false): Label {
     words: otherLabels(cell).find((words) => countColumns(words) <= characters) ?? (cell.kind === "elided" ? "…" : ""),
     value: "",
   };
+}
+
+function labelCompactly({ term, puts }: Entry, width: number): Label {
+  const room = Math.floor((width - compactGap - compactInset) / characterWidth) - String(term).length - 1;
+  const value = puts?.[0].value ?? "";
+  return { term: String(term), words: "", value: room >= Math.min(valueColumnsMin, countColumns(value)) ? fitText(value, room) : "" };
 }
 
 function otherLabels({ kind, first, last, snapshotEnd, logEnd, hasEntries }: Cell): readonly string[] {
