@@ -9,16 +9,24 @@ export interface EventFilter {
   readonly regionId: number;
   /** With groups null: the list also has the cluster's history, which tells of elections, outages and changes. */
   readonly hasHistory?: boolean;
+  /** Shows only the events of this store's loop, and violations. */
+  readonly openedStore?: number;
 }
 
 /** Everything that a reader can follow step by step. */
 export const groupsInDetail: ReadonlySet<EventGroup> = new Set(eventGroups.filter((g) => g !== "ticks" && g !== "workloads"));
 
-export function matchesFilter(event: LoggedEvent, { groups, regionId, hasHistory }: EventFilter): boolean {
+export function matchesFilter(event: LoggedEvent, { groups, regionId, hasHistory, openedStore }: EventFilter): boolean {
+  if (openedStore && event.kind !== "violation" && !isInLoopOf(event, openedStore)) return false;
   const isImportant = matters(event) && (!hasHistory || addsToHistory(event));
   const listed = groups ? groups.has(event.group) : isImportant;
   const endsElection = event.context.failedElection !== undefined && (groups?.has("roles") ?? !hasHistory);
   return (listed || endsElection) && (regionId === 0 || event.regionId === 0 || event.regionId === regionId);
+}
+
+/** What a leader notes about its followers, and what the network does with its messages, happens at no place of its loop. */
+function isInLoopOf({ storeId, kind }: LoggedEvent, openedStore: number): boolean {
+  return storeId === openedStore && kind !== "progressChanged" && kind !== "messageLost";
 }
 
 /** Reports whether an event is one of those that a reader should see in any case. */

@@ -4,6 +4,7 @@ import { eventGroups } from "../../model/eventLog/eventLog";
 import { current } from "./current.svelte";
 import { onScreen } from "./onScreen.svelte";
 import { preferences } from "./preferences.svelte";
+import { sharedSelection } from "./sharedSelection.svelte";
 
 const allGroups = new Set(eventGroups);
 
@@ -21,8 +22,16 @@ class EventList {
     regionId: this.#regionId,
     hasHistory: current.activity.history !== undefined,
   });
-  /** Where Next event and Previous event stop. They go by single events, even while the list has only what matters. */
-  readonly stepFilter = $derived<EventFilter>({ ...this.filter, groups: this.filter.groups ?? groupsInDetail });
+  /**
+   * Where Next event and Previous event stop. They go by single events, even while the list has only what matters. The inside of a store
+   * shows all its regions, and nothing of the other stores.
+   */
+  readonly stepFilter = $derived.by((): EventFilter => {
+    const filter = { ...this.filter, groups: this.filter.groups ?? groupsInDetail };
+    // A store that does nothing has no next event to wait for.
+    const opened = onScreen.cluster.stores.find(({ id, up, paused }) => id === sharedSelection.opened && up && !paused);
+    return opened ? { ...filter, regionId: 0, openedStore: opened.id } : filter;
+  });
 
   closeFilter(): void {
     this.isFilterOpen = false;
