@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { encodeText } from "./bytes";
 import { clusterFromKeyframe } from "./reducer/clusterReducer";
-import { chooseKeys, valueAt } from "./shownKeys";
-import type { Operation, Peer } from "./state";
+import { chooseKeys, putOnlyInLog, valueAt } from "./shownKeys";
+import type { Entry, Operation, Peer } from "./state";
 import { keyframe, put } from "../../../tools/testing/eventScript";
 
 const [empty] = clusterFromKeyframe(keyframe(1)).stores[0].peers;
@@ -37,4 +37,12 @@ test("a store is only said to lack a key if the page knows that", () => {
   const [a, b, , d] = peers[1].keys;
   expect([a, b, d].map((key) => valueAt(peers[0], key))).toEqual([null, "1", null]);
   expect([a, b, d].map((key) => valueAt(peer({ b: "1" }, 5000), key))).toEqual([null, "1", undefined]);
+});
+
+test("a put is only in the log if it is not applied, and has another value than the store", () => {
+  const entries = ["Kyoto", "Oslo"].map((value, at) => ({ index: at + 1, puts: [{ key: "city", value }] }) as unknown as Entry);
+  const logged = (pairs: Record<string, string>, applied: number) =>
+    putOnlyInLog({ ...peer(pairs), entries, applied }, peers[0].keys[1])?.value;
+  expect([logged({}, 0), logged({ city: "Kyoto" }, 1)]).toEqual(["Oslo", "Oslo"]);
+  expect([logged({ city: "Oslo" }, 1), logged({ city: "Oslo" }, 2)]).toEqual([undefined, undefined]);
 });

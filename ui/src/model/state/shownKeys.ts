@@ -54,9 +54,9 @@ export function valueAt(peer: Peer, { keyBytes }: KeyRecord): string | null | un
   return findKey(peer, keyBytes)?.value ?? (isKnown ? null : undefined);
 }
 
-/** The latest put of a key that a peer has only in its log. A crash can lose what was applied, but keep the entry. */
+/** The latest put of a key, if a peer has its value only in its log. A crash can lose what was applied, but keep the entry. */
 export function putOnlyInLog(peer: Peer, key: KeyRecord): Put | undefined {
-  if (valueAt(peer, key) !== null) return undefined;
   const unapplied = peer.entries.filter(({ index }) => index > peer.applied);
-  return unapplied.flatMap(({ puts }) => puts ?? []).findLast((put) => put.key === key.key);
+  const put = unapplied.flatMap(({ puts }) => puts ?? []).findLast((put) => put.key === key.key);
+  return put?.value === valueAt(peer, key) ? undefined : put;
 }

@@ -17,6 +17,7 @@ export const glossary = {
   leader: msg("The leader accepts all commands during its term, appends them to its log and sends them to the followers."),
   log: msg("The log lists commands in the order in which all stores apply them. Each entry has the term in which it was created."),
   entry: msg("An entry is one command in the log. Its label is the term in which it was created: t2 is term 2."),
+  disk: msg("The drum on a store is its disk at work. Its ring fills until the write is synced. A red ring is a fault, and a wave marks a slow disk."),
   synced: msg("A synced entry survives a crash. A crash can lose all later entries."),
   "not synced": msg("The disk has not made this entry durable yet, so a crash of the store could lose it."),
   committed: msg("A leader commits an entry of its own term once a quorum holds it durably, and with it all earlier entries. Every later leader will have them. The last entry that a store knows to be committed is the paper's commitIndex."),

@@ -15,6 +15,7 @@ const names: Readonly<Record<GlossaryKey, () => string>> = {
   leader: () => tc("glossary", "leader"),
   log: () => tc("glossary", "log"),
   entry: () => tc("glossary", "entry"),
+  disk: () => tc("glossary", "disk"),
   synced: () => tc("glossary", "synced"),
   "not synced": () => tc("glossary", "not synced"),
   committed: () => tc("glossary", "committed"),

@@ -37,6 +37,7 @@
         ...roles.map((role): LegendItem => ({ term: role, role })),
         { term: "paused", symbol: [["held", circle(6.5)], ["bars", "M-2 -3V3M2 -3V3"]] },
         { term: "election timer", symbol: [["track", circle(6)], ["ring", "M0 -6A6 6 0 1 1 -6 0"]] },
+        { term: "disk", symbol: [["track", circle(6.5)], ["drum", "M-3 -2V2.3C-3 4.1 3 4.1 3 2.3V-2C3 -3.8 -3 -3.8 -3 -2C-3 -0.2 3 -0.2 3 -2"]] },
         { term: "count", symbol: [["tint-response", circle(3.8, -4.2)], ["tint-response hollow", circle(2.9, 4.2)]] },
       ],
     },
@@ -164,6 +165,11 @@
     stroke: var(--follower);
     stroke-width: 2.5;
     stroke-linecap: round;
+  }
+  .drum {
+    fill: none;
+    stroke: var(--text);
+    stroke-width: 1.1;
   }
   .compacted {
     fill: var(--panel);

@@ -24,6 +24,7 @@ const roleTerms: Partial<Record<Role, GlossaryKey>> = {
 
 export function seenSymbols(cluster: Cluster, eventLog: EventLog): ReadonlySet<GlossaryKey> {
   const seen = new Set<GlossaryKey>(["election timer"]);
+  if (!cluster.stores.at(0)?.inferred) seen.add("disk");
   if (eventLog.flights.length > 0 && !cluster.stores.at(0)?.inferred) for (const term of ["strong arrow", "dashed arrow", "count"] as const) seen.add(term);
   const addIf = (is: boolean, term: GlossaryKey) => void (is && seen.add(term));
   for (const spans of eventLog.roleSpans.values()) {

@@ -14,7 +14,7 @@
 
   interface Props {
     peer: Peer;
-    /** A store that is down may have a key in its log, and apply it again when it starts. */
+    /** A store that is down may have a newer value in its log, and apply it again when it starts. */
     isUp: boolean;
     keys: readonly KeyRecord[];
     box: Box;
@@ -78,7 +78,8 @@
   {#if value === null && isUp}
     {@render remark(key, (key) => t("no {key}", { key }), baseline)}
   {:else if logged}
-    {@render remark(namePut(logged), (value) => t("{value} in its log", { value }), baseline)}
+    {const name = $derived(namePut(logged))}
+    {@render remark(countColumns(name) <= subjectColumnsMin ? name : logged.value, (value) => t("{value} in its log", { value }), baseline)}
   {:else if value}
     {const line = $derived(fit(key, value))}
     {const of = $derived({ kind: "value", text: value } as const)}
