@@ -5,8 +5,9 @@ import { eventSentence } from "../../src/model/words/describe/events";
 import { linkState } from "../../src/model/state/linkState";
 import { hasQuorum, isJoint, majorities, quorum, voters, votersAll } from "../../src/model/state/members";
 import { findEntry, findPeerOn, listPeers } from "../../src/model/state/regions";
-import type { Cluster, Peer } from "../../src/model/state/state";
-import { Role } from "../../src/pb/sessionpb/v1/event_pb";
+import { formatRequest } from "../../src/model/state/requests";
+import type { Cluster, Operation, Peer } from "../../src/model/state/state";
+import { EntryType, Role } from "../../src/pb/sessionpb/v1/event_pb";
 import { Bug, MessageType } from "../../src/pb/sessionpb/v1/fault_pb";
 import { count, each, forms, hasNamed, id, needsAll, type CaptionContext, type Claim, type Test } from "./captionContext";
 import { parseStores } from "./forms";
@@ -267,6 +268,10 @@ const copiesNeeded = (total: string, c: CaptionContext): number => (needsAll(c) 
 const uncut = (text: string): string => text.replace(/…$/, "");
 const isAnswer = ([command, answer]: readonly string[], c: CaptionContext): boolean =>
   ended(c, (said) => said.includes(uncut(command)) && said.includes(uncut(answer.slice(0, -1))));
+const isOpenAt = ({ anyStore, response, toStore, request }: Operation, store: string, command: string): boolean =>
+  anyStore && !response && toStore === id(store) && formatRequest(request).startsWith(uncut(command));
+const hasBeenAt = (operation: Operation, store: string, c: CaptionContext): boolean =>
+  c.has(({ before }) => before.operations.some((o) => o.id === operation.id && o.toStore === id(store)), Infinity);
 
 const replicationForms = [
   each(
@@ -312,6 +317,28 @@ const replicationForms = [
     Infinity,
   ),
   each("{stores} cop[ies|y] what [it lacks|they lack] from the leader.", "synced", ({ is, was }) => is.syncedIndex > was.syncedIndex),
+  forms("The empty entry {n}, from term {n}, comes with it.", ([index, term], c) => {
+    const entry = findEntry(c.peer(c.named.storeId), Number(index));
+    return entry?.type === EntryType.EMPTY && entry.term === Number(term) && entry.index > c.named.index;
+  }),
+  each(
+    "{stores} also hear[s|] that the entries up to {n} are committed, and appl[ies|y] them.",
+    "applied",
+    ({ is }, [index]) => is.applied === Number(index) && is.commit >= is.applied,
+    Infinity,
+  ),
+  forms("The same command was sent again, and the leader has it as entry {n}.", ([index], c) =>
+    c.has(({ event, is, was }) => {
+      const lost = event.kind === "writeStarted" && event.storeId === c.named.storeId && findEntry(was, c.named.index);
+      return lost && lost.term === c.named.term && findEntry(is, Number(index))?.description === lost.description;
+    }, Infinity),
+  ),
+  forms("The client has no result from {store}, so it sends “{…}” again, to {store}.", ([tried, command, store], c) =>
+    c.has(({ after }) => after.operations.some((o) => isOpenAt(o, store, command) && hasBeenAt(o, tried, c))),
+  ),
+  forms("The key is now in region {n}, so the client sends “{…}” again, to {store}.", ([region, command, store], c) =>
+    c.has(({ after }) => after.operations.some((o) => isOpenAt(o, store, command) && o.request.header?.regionId === BigInt(region))),
+  ),
   forms("It was committed, so this must never happen.", (_, c) => c.isNamedCommitted()),
   forms("The lost entry was never committed.", (_, c) => !c.isNamedCommitted()),
   each(

@@ -122,3 +122,33 @@ it("says what Figure 2 does instead of an empty entry and at a restart, but only
   ]);
   expect(await notesOf(...script)).toEqual([]);
 });
+
+it("tells how a restarted leader catches up, although it lacks only an empty entry", async () => {
+  const story = (await captionsAfter("put city Oslo", "0.5 s", "crash S1", "4 s", "restart S1", "1 s")).join(" ");
+  expect(story).toMatch(/leads term 2, and follows it\. S1 copies entry 3 .* up to 3 are committed, and applies them\.$/);
+});
+
+it("says why a crashed store no longer has its newest value", async () => {
+  const captions = await captionsAfter("put city Oslo", "0.5 s", "crash S2", "0.1 s");
+  expect(captions.at(-1)).toMatch(/^S2 crashes\. A value that was applied but not yet synced is now only in the log/);
+  expect(await captionsAfter("crash S2", "0.1 s")).toEqual(["S2 crashes."]);
+});
+
+it("tells that the client sends a lost write again", async () => {
+  const story = (await captionsAfter("partition S1 S2", "put city Oslo", "0.5 s", "put city Rome", "4 s", "heal", "5 s")).join(" ");
+  for (const city of ["Oslo", "Rome"]) expect(story).toContain(`no result from S1, so it sends “put city ${city}” again, to S3.`);
+  expect(story).toMatch(/lose entry 2 \(Oslo\).* The same command was sent again, and the leader has it as entry 3\.$/);
+});
+
+it("tells a retry at the same leader, but not two equal commands", async () => {
+  const paused = ["as in the paper", ...elected, "crash S2", "crash S3", "crash S4", "put a 1", "put a 1"];
+  const storyAfter = async (wait: string): Promise<string> => captionsOf(momentsOf((await simulate(...paused, wait)).eventLog)).join(" ");
+  expect(await storyAfter("1 s")).not.toContain("again");
+  expect(await storyAfter("7 s")).toMatch(/no result from (S\d), so it sends “put a 1” again, to \1\. \1 leads, so it adds entry 4/);
+});
+
+it("does not call it a retry when a scan goes on in the next region", async () => {
+  const captions = await captionsAfter("split m", "2 s", "transfer S2", "1 s", "put a 1", "put z 1", "1 s", "scan", "1 s");
+  expect(captions.join(" ")).toContain("“scan");
+  expect(captions.join(" ")).not.toContain("again");
+});

@@ -124,7 +124,8 @@ function applyEventBody(cluster: Cluster, event: Event): Cluster {
         ...o,
         request: body.value.regionId ? forRegion(o.request, Number(body.value.regionId)) : o.request,
         toStore: Number(body.value.toStore),
-        triedStore: body.value.regionId ? undefined : o.toStore || o.triedStore,
+        // A command that follows its key, or a read that goes on in the next region, has not failed anywhere.
+        triedStore: body.value.regionId || spansRegions(o, cluster) ? undefined : o.toStore || o.triedStore,
       }));
     case "operationEnded":
       return withOperation(cluster, Number(body.value.id), (o) => ({ ...o, response: body.value.response ?? null, endedMicros: timeMicros }));
@@ -232,6 +233,11 @@ function withOperation(cluster: Cluster, id: number, change: (operation: Operati
   const at = cluster.operations.findLastIndex((o) => o.id === id);
   if (at < 0) return cluster;
   return { ...cluster, operations: replaceAt(cluster.operations, at, change(cluster.operations[at])) };
+}
+
+function spansRegions({ request }: Operation, { stores }: Cluster): boolean {
+  const readsRange = request.requests.some(({ request: r }) => r.case === "scan" || r.case === "seek");
+  return readsRange && stores.some(({ peers }) => peers.some(({ region }) => region.end.length > 0));
 }
 
 /** Workload clients send many operations, so the user's own are limited separately. */

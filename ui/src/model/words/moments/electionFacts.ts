@@ -131,8 +131,9 @@ function follow(was: Peer, is: Peer, input: LoggedEvent | undefined, cluster: Cl
       say: ({ stores }) => t("{store} hears that it could not win, so it starts no election.", { store: stores }),
     };
   }
-  // After an election, it goes without saying that the followers follow.
-  const returns = was.role !== Role.FOLLOWER || (was.leader === 0 && logEnd(was)?.term === term);
+  // It goes without saying that a store follows the winner of an election that it has seen. An append has facts of its own.
+  const hasMissedElection = was.term < term && !was.uninitialized && input?.message?.type === MessageType.HEARTBEAT;
+  const returns = was.role !== Role.FOLLOWER || hasMissedElection || (was.leader === 0 && logEnd(was)?.term === term);
   if (!returns || is.leader === 0) return undefined;
   return {
     phase: "copy",

@@ -13,7 +13,7 @@ import type { Cluster } from "../../state/state";
 import { electionFacts, failedElectionFact } from "./electionFacts";
 import { subjectOf, type Fact, type FactFinder } from "./fact";
 import { lossFacts } from "./lossFacts";
-import { isQuiet } from "./quietEvents";
+import { changesPeer, isQuiet } from "./quietEvents";
 import { Recollection } from "./recollection";
 import { readFacts, replyFacts } from "./replyFacts";
 import { inRegion } from "./situation";
@@ -185,6 +185,8 @@ function regionFinders(recollection: Recollection): FactFinder[] {
 export class MomentReader {
   readonly moments: Moment[] = [];
   cluster: Cluster;
+  /** The last event that has changed what the page shows of a peer, whether or not a moment tells it; 0: none. */
+  lastChangeSeq = 0;
   readonly #regionId: number;
   readonly #finders: readonly FactFinder[];
   readonly #recollection: Recollection;
@@ -255,6 +257,7 @@ export class MomentReader {
     if (regionId > 0 && event.regionId > 0 && event.regionId !== regionId) return;
     const change = { event, before, after, regionId };
     this.#recollection.note(change);
+    if (changesPeer(change)) this.lastChangeSeq = event.seq;
     for (const find of after.stores[0]?.inferred ? [observedFact] : this.#finders) {
       const fact = find(change);
       if (!fact || this.moments.at(-1)?.add(fact, event, after)) continue;

@@ -3,7 +3,8 @@ import { LossReason } from "../../../pb/sessionpb/v1/event_pb";
 import { MessageType } from "../../../pb/sessionpb/v1/fault_pb";
 import { matters } from "../../eventLog/eventFilter";
 import type { LoggedEvent } from "../../eventLog/eventLog";
-import { findPeer } from "../../state/regions";
+import { findPeer, findPeerOn } from "../../state/regions";
+import type { Change } from "./fact";
 
 /** hasLoad: single entries are no news. */
 export function isQuiet(shown: LoggedEvent, regionId: number, hasLoad: boolean): boolean {
@@ -40,4 +41,15 @@ function replacesEntries({ event: { body }, context }: LoggedEvent, regionId: nu
   if (body.case !== "writeStarted" || !context.store) return false;
   const first = body.value.peers.find((part) => Number(part.regionId) === regionId)?.entries.at(0);
   return first !== undefined && first.index <= (findPeer(context.store, regionId)?.lastIndex ?? 0);
+}
+
+const shownFields = ["role", "term", "vote", "leader", "firstIndex", "lastIndex", "syncedIndex", "commit", "applied"] as const;
+
+/** Reports whether an event changes what the stage or the log table shows of a peer, other than its timer and its messages. */
+export function changesPeer({ event: { storeId }, before, after, regionId }: Change): boolean {
+  const was = findPeerOn(before, storeId, regionId);
+  const is = findPeerOn(after, storeId, regionId);
+  if (was === is) return false;
+  if (!was || !is || was.region.confVer !== is.region.confVer) return true;
+  return shownFields.some((field) => was[field] !== is[field]) || is.progress.some(({ match }, at) => match !== was.progress[at]?.match);
 }

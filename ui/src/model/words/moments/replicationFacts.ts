@@ -17,7 +17,7 @@ import { countConfirmations } from "../../decisions/confirmations";
 import { formatBytes, shorten } from "../../state/bytes";
 import { linkState } from "../../state/linkState";
 import { hasQuorum, majorities, votersAll } from "../../state/members";
-import { hasGaps } from "../../state/origin";
+import { hasGaps, hasSeed } from "../../state/origin";
 import { formatRequest } from "../../state/requests";
 import { describeResponse, storeName } from "../describe";
 import { describeEntry, namePut } from "../describe/entries";
@@ -27,7 +27,7 @@ import { formatList, joinSentences, withFullStop } from "../format";
 import { findEntry, findPeerOn } from "../../state/regions";
 import { isChanged } from "../../decisions/ruleId";
 import { findMissedWrite } from "../../state/staleRead";
-import type { Cluster, Entry, Message, Peer } from "../../state/state";
+import type { Cluster, Entry, Message, Operation, Peer } from "../../state/state";
 import type { Change, Fact, FactFinder } from "./fact";
 import { emptyEntryNote, withPaperNote } from "./paperNotes";
 import type { Recollection } from "./recollection";
@@ -87,7 +87,9 @@ export function replicationFacts(recollection: Recollection): FactFinder {
         if (entries.length === 0) return undefined;
         if (is.role === Role.LEADER) return isBusy ? undefined : append(is, entries, after);
         const dropped = was.entries.find(({ index, term }) => index >= first && findEntry(is, index)?.term !== term);
-        written.set(storeId, dropped ? replace(is, dropped, before) : isBusy ? undefined : copy(is, entries, after));
+        const copied = dropped || isBusy ? undefined : copy(is, entries, after);
+        const isCatchingUp = copied && is.applied >= first;
+        written.set(storeId, dropped ? replace(is, dropped, before) : isCatchingUp ? withApplied(copied, is.applied) : copied);
         return undefined;
       }
       case "synced":
@@ -147,7 +149,16 @@ function append(leader: Peer, entries: readonly Entry[], cluster: Cluster): Fact
     phase: "request",
     topic,
     entry,
-    say: ({ stores }) => t("{store} leads, so it adds {entries} to its log.", { store: stores, entries: nameEntries(entries) }),
+    say: ({ stores }) =>
+      joinSentences([
+        isRetryAtLeader(leader, entry, cluster) &&
+          t("The client has no result from {triedStore}, so it sends “{command}” again, to {store}.", {
+            triedStore: stores,
+            command: shorten(entry.description, quotedLengthMax),
+            store: stores,
+          }),
+        t("{store} leads, so it adds {entries} to its log.", { store: stores, entries: nameEntries(entries) }),
+      ]),
   };
 }
 
@@ -160,7 +171,8 @@ function followsCutOffLeader({ leader, region }: Peer, { config }: Cluster): boo
 function copy(is: Peer, entries: readonly Entry[], cluster: Cluster): Fact | undefined {
   // The commit of an empty entry tells that it has been copied. Without one, it decides later elections unseen.
   const tellsEmpty = followsCutOffLeader(is, cluster);
-  const entry = entries.findLast(({ type }) => type !== EntryType.EMPTY) ?? (tellsEmpty && entries[0]);
+  const hasMissedCommit = is.applied >= entries[0].index;
+  const entry = entries.findLast(({ type }) => type !== EntryType.EMPTY) ?? ((tellsEmpty || hasMissedCommit) && entries[0]);
   if (!entry) return undefined;
   if (isGiven(entry, cluster)) {
     const say: Fact["say"] = ({ count, stores }) =>
@@ -175,6 +187,21 @@ function copy(is: Peer, entries: readonly Entry[], cluster: Cluster): Fact | und
       last !== entry && t("The empty entry {index}, from term {term}, comes with it.", { index: last.index, term: last.term }),
     ]);
   return { phase: "copy", topic: `copy ${topicOf(entry)} ${last.index}`, entry, say };
+}
+
+/** A store that catches up gets entries together with their commit, and applies them as it writes them. */
+function withApplied(fact: Fact, index: number): Fact {
+  const say: Fact["say"] = (who, end) =>
+    joinSentences([
+      fact.say(who, end),
+      tn(
+        who.count,
+        "{stores} also hears that the entries up to {index} are committed, and applies them.",
+        "{stores} also hear that the entries up to {index} are committed, and apply them.",
+        { stores: who.stores, index },
+      ),
+    ]);
+  return { ...fact, topic: `${fact.topic} applied ${index}`, say };
 }
 
 /** How far an entry is from its commit; "" if it is committed. */
@@ -210,6 +237,7 @@ function replace(peer: Peer, entry: Entry, cluster: Cluster): Fact {
   }
   const isSafe = areCommitsFinal(cluster);
   const wasCommitted = !isSafe && wasEverCommitted(cluster, peer, entry);
+  const repeated = entry.type === EntryType.COMMAND && peer.entries.find((e) => e.index >= index && e.description === entry.description);
   const say: Fact["say"] = ({ count, stores }) =>
     joinSentences([
       tn(
@@ -219,8 +247,9 @@ function replace(peer: Peer, entry: Entry, cluster: Cluster): Fact {
         { stores, entry: nameEntry(entry) },
       ),
       wasCommitted ? t("It was committed, so this must never happen.") : isSafe && t("The lost entry was never committed."),
+      repeated && t("The same command was sent again, and the leader has it as entry {index}.", { index: repeated.index }),
     ]);
-  return { ...fact, say };
+  return { ...fact, topic: repeated ? `${fact.topic} ${repeated.index}` : fact.topic, say };
 }
 
 /** A leader counts a follower's copy, and cannot commit the entry yet. */
@@ -286,14 +315,15 @@ function commit(was: Peer, is: Peer, cluster: Cluster): Fact | undefined {
 }
 
 /** The user's own commands. */
-export function clientFact({ event: { kind, group, context }, after, regionId }: Change): Fact | undefined {
-  const operation = group === "client" && kind !== "operationSent" && after.operations.findLast(({ id }) => id === context.operation?.id);
+export function clientFact({ event: { kind, group, context }, before, after, regionId }: Change): Fact | undefined {
+  const operation = group === "client" && after.operations.findLast(({ id }) => id === context.operation?.id);
   if (!operation) return undefined;
   const { id, request, response, toStore } = operation;
   // The steps of a move would seem to be about the region on the stage. The balance has its own captions.
   if (request.admin && after.balance?.moves.some((m) => m.regionId === request.header?.regionId && Number(m.regionId) !== regionId))
     return undefined;
   const command = shorten(formatRequest(request), quotedLengthMax);
+  if (kind === "operationSent") return retry(operation, before, command);
   if (!response)
     return {
       phase: "request",
@@ -319,4 +349,31 @@ export function clientFact({ event: { kind, group, context }, after, regionId }:
   };
   // An answer must not take the place of the broken guarantee that it comes with.
   return { phase: after.violations.length > 0 ? "commit" : "answer", topic: `answer ${id}`, say };
+}
+
+/** The client sends a command that a store has had before. Without this fact, a lost entry would seem to come back by itself. */
+function retry({ id, toStore, triedStore, request }: Operation, before: Cluster, command: string): Fact | undefined {
+  const was = before.operations.findLast((operation) => operation.id === id);
+  if (!was || toStore === 0) return undefined;
+  const region = request.header?.regionId ?? 0n;
+  const hasMoved = was.request.header?.regionId !== region && (was.toStore > 0 || was.triedStore !== undefined);
+  if (!hasMoved && !triedStore) return undefined;
+  const say = (): string => {
+    const values = { command, region, store: storeName(toStore), triedStore: storeName(triedStore ?? 0) };
+    return hasMoved
+      ? t("The key is now in region {region}, so the client sends “{command}” again, to {store}.", values)
+      : t("The client has no result from {triedStore}, so it sends “{command}” again, to {store}.", values);
+  };
+  return { phase: "request", topic: `retry ${id}`, say };
+}
+
+/**
+ * Reports whether a leader's new entry is the client's second attempt at the same store, which has no event of its own. The log then has
+ * the command more often in this term than the client was given it.
+ */
+function isRetryAtLeader({ storeId, entries }: Peer, { term, description }: Entry, { operations, config }: Cluster): boolean {
+  if (!hasSeed(config) || operations.at(-1)?.id !== operations.length) return false;
+  const given = operations.filter(({ request }) => formatRequest(request) === description);
+  const isOpen = given.some(({ anyStore, response, toStore }) => anyStore && !response && toStore === storeId);
+  return isOpen && entries.filter((entry) => entry.term === term && entry.description === description).length > given.length;
 }

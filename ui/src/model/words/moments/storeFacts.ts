@@ -11,7 +11,7 @@ import { withFullStop } from "../format";
 import { isInteresting } from "../../eventLog/interestingEvents";
 import { changedLinks, findSides } from "../../state/linkState";
 import { findPeer, findPeerOn } from "../../state/regions";
-import type { Cluster } from "../../state/state";
+import type { Cluster, Peer } from "../../state/state";
 import type { Change, Fact, FactFinder, Phase } from "./fact";
 import { restartNote, withPaperNote } from "./paperNotes";
 
@@ -94,9 +94,19 @@ function upOrDown(change: Change): Fact | undefined {
       t("{store} crashes before its disk has synced entry {index}, so it loses that entry.", { store: stores, index }),
     );
   }
-  if (peer?.role === Role.LEADER) return fault(`crash ${is.id}`, ({ stores }) => t("The leader {store} crashes.", { store: stores }));
-  return fault("crash", ({ count, stores }) => tn(count, "{stores} crashes.", "{stores} crash.", { stores }));
+  const note = peer && kept && losesAppliedValue(peer, kept) ? unsyncedValueNote : undefined;
+  return peer?.role === Role.LEADER
+    ? { ...fault(`crash ${is.id}`, ({ stores }) => t("The leader {store} crashes.", { store: stores })), note }
+    : { ...fault("crash", ({ count, stores }) => tn(count, "{stores} crashes.", "{stores} crash.", { stores })), note };
 }
+
+/** A store syncs its log, but not what it applies, because it can always apply the log again. */
+function losesAppliedValue(peer: Peer, kept: Peer): boolean {
+  const isInLog = kept.applied < peer.applied && peer.applied <= kept.lastIndex;
+  return isInLog && (peer.keys.length !== kept.keys.length || peer.keys.some(({ value }, at) => value !== kept.keys[at].value));
+}
+
+const unsyncedValueNote = (): string => t("A value that was applied but not yet synced is now only in the log, and will be applied again.");
 
 function network(before: Cluster, after: Cluster): Fact | undefined {
   const [were, are] = [before, after].map(({ config }) => changedLinks(config?.links ?? []));

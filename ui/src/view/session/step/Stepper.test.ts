@@ -1,7 +1,8 @@
 import { fireEvent } from "@testing-library/dom";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { click, elect, find, items, send, settle, textOf, usePage } from "../../../../tools/testing/page";
+import { click, elect, find, items, send, settle, textOf, until, usePage } from "../../../../tools/testing/page";
 import { ProcessWorker } from "../../../../tools/testing/processWorker";
+import { eventAt } from "../../../model/eventLog/eventLog";
 
 usePage();
 
@@ -9,6 +10,7 @@ const { comparison } = await import("../../playground/compare/comparison.svelte"
 const { announcer } = await import("../announcer.svelte");
 const { onScreen } = await import("../onScreen.svelte");
 const { preferences } = await import("../preferences.svelte");
+const { sharedSelection } = await import("../sharedSelection.svelte");
 const { stepping } = await import("../stepping.svelte");
 
 const sentence = (): string => textOf(find("group", "What is happening"));
@@ -39,6 +41,55 @@ test("Step goes through a put, the list and screen readers get its sentences, an
   expect(await press("PageDown")).toContain("Nothing changes in the next 30 seconds");
   expect(onScreen.seq).toBe(seq);
   for (const earlier of said.slice(0, -1).reverse()) expect(await press("b")).toBe(earlier);
+});
+
+/** What the stage and the log table show of the peers. */
+const shownState = (): string =>
+  JSON.stringify(
+    onScreen.cluster.stores.map(({ peers }) =>
+      peers.map((p) => [
+        p.role,
+        p.term,
+        p.vote,
+        p.lastIndex,
+        p.commit,
+        p.applied,
+        p.keys.map((k) => k.value),
+        p.progress.map((of) => of.match),
+      ]),
+    ),
+  );
+
+test.each([
+  ["an old leader returns", ["put city Oslo", "crash S1", "restart S1"]],
+  ["a follower returns", ["crash S2", "put city Oslo", "restart S2"]],
+  ["a partition heals", ["partition S1 S2", "heal"]],
+  ["a store is added", ["put city Oslo", "add store", "add S6"]],
+  ["a load has stopped", ["clients registers 4", "clients off"]],
+])("Step says that nothing changes only if nothing does: %s", async (_, lines) => {
+  await elect();
+  for (const line of lines) {
+    await send(line);
+    while (!/Nothing changes|Only the load/.test(await press("s")));
+  }
+  const state = shownState();
+  await until("30 s pass");
+  expect(shownState()).toBe(state);
+});
+
+test("inside a store, Next event and Previous event go from one of its own events to the next", async () => {
+  await elect();
+  sharedSelection.opened = 1;
+  await send("split m");
+  const seqs: number[] = [];
+  while (onScreen.regions.length < 2) {
+    seqs.push(onScreen.seq);
+    await click("Next event");
+    expect(eventAt(onScreen.eventLog, onScreen.seq)?.storeId).toBe(1);
+  }
+  expect(seqs.length).toBeLessThan(30);
+  await click("Previous event");
+  expect(onScreen.seq).toBe(seqs.at(-1));
 });
 
 test("quick presses all count", async () => {

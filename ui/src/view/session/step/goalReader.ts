@@ -18,6 +18,10 @@ export class GoalReader implements Searcher {
     return this.#moments.cluster;
   }
 
+  get lastChangeSeq(): number {
+    return this.#moments.lastChangeSeq;
+  }
+
   readThrough(events: KnownEvents, seq: number): this {
     this.#moments.readThrough(events, seq);
     return this;

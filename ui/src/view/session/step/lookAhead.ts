@@ -35,6 +35,8 @@ export interface Destination {
 /** Reads events in their order, and looks for something in them. */
 export interface Searcher {
   readonly cluster: Cluster;
+  /** A simulation is not at rest before this event, even if nothing is found up to there. */
+  readonly lastChangeSeq?: number;
   readThrough(events: KnownEvents, seq: number): Searcher;
   /** The first find after an event, once nothing more can become part of it. isEnd: no further events will come. */
   settledAfter(seq: number, isEnd: boolean): { readonly seq: number } | undefined;
@@ -98,8 +100,10 @@ export class LookAhead {
       if (moment || givesUp) return { seq: moment?.seq ?? seq, events, isFound: moment !== undefined, isSettled: true };
       if (seq < events.lastSeq) await new Promise((resolve) => setTimeout(resolve));
       else if (!copy || !(await this.#runFurther(copy, timeMicros, nowMicros))) {
-        const last = reader.settledAfter(from, true);
         const hasClients = copy && reader.cluster.config?.workloads.length;
+        const { lastChangeSeq = 0 } = reader;
+        const change = copy && !hasClients && lastChangeSeq > from ? { seq: lastChangeSeq } : undefined;
+        const last = reader.settledAfter(from, true) ?? change;
         return last || hasClients ? { seq: last?.seq ?? seq, events, isFound: last !== undefined, isSettled: false } : null;
       }
     }

@@ -1,6 +1,7 @@
 /** Forward and Back in a run without a lesson: from one moment that matters to the next. */
 import { t } from "../../../i18n";
 import { storeName } from "../../../model/words/describe/names";
+import { joinSentences } from "../../../model/words/format";
 import { momentBefore, MomentReader } from "../../../model/words/moments/moments";
 import { contributions } from "../contributions.svelte";
 import { extensions } from "../extensions";
@@ -45,9 +46,13 @@ export class MomentDeck implements Deck {
     if (contributions.of("compared")) {
       return t("Step follows the first run, where nothing changes in the next {seconds} seconds. Press Play to go on with both.", values);
     }
-    return onScreen.regions.length > 1
-      ? t("Nothing changes in this region in the next {seconds} seconds, unless you act.", values)
-      : t("Nothing changes in the next {seconds} seconds, unless you act.", values);
+    const hasHeartbeats = onScreen.regions.some(({ id, leader }) => id === onScreen.regionId && leader && leader.region.members.length > 1);
+    return joinSentences([
+      onScreen.regions.length > 1
+        ? t("Nothing changes in this region in the next {seconds} seconds, unless you act.", values)
+        : t("Nothing changes in the next {seconds} seconds, unless you act.", values),
+      hasHeartbeats && t("The small dots are heartbeats."),
+    ]);
   });
 
   async forward(): Promise<void> {

@@ -18,7 +18,7 @@ const readingMicros = 3_000_000;
 
 export const viewpoint = (): Viewpoint => ({ regionId: onScreen.regionId, opened: sharedSelection.opened });
 
-/** A find can end in the middle of a moment, which then has no caption yet. "" if time has passed since the event. */
+/** For a change that no moment tells, and for a find that ends in the middle of a moment. "" if time has passed since the event. */
 function describeLastEvent(): string {
   const event = eventAt(onScreen.eventLog, onScreen.seq);
   return event?.timeMicros === onScreen.nowMicros && event.kind !== "violation" ? withFullStop(eventSentence(event)) : "";
@@ -39,9 +39,10 @@ export class ShownMoment {
     if (this.#reader && of === this.#readerOf && isJustAhead && isInEventLog) this.#reader.skimThrough(eventLog, seq);
     else this.#reader = new MomentReader(run.events, seq, viewpoint()).readThrough(run.events, seq);
     this.#readerOf = of;
-    const { moments } = this.#reader;
+    const { moments, lastChangeSeq } = this.#reader;
     moments.splice(0, moments.length - 1);
-    return { moment: moments.find(({ timeMicros }) => playing || timeMicros === cluster.timeMicros) };
+    const moment = moments.find(({ timeMicros }) => playing || timeMicros === cluster.timeMicros);
+    return { moment, isAtChange: !playing && lastChangeSeq === seq };
   });
 
   /** The note of a scene that has just opened, in English; otherwise "". */
@@ -55,7 +56,8 @@ export class ShownMoment {
   );
   readonly caption = $derived.by(() => {
     if (this.note) return translateListed(this.note);
-    const told = this.#latest.moment?.captionWithRegion;
+    const { moment, isAtChange } = this.#latest;
+    const told = moment?.captionWithRegion ?? ((isAtChange && describeLastEvent()) || undefined);
     const goal = contributions.of("goal");
     if (!goal || onScreen.playing) return told ?? this.situation;
     const { seq, nowMicros } = onScreen;
