@@ -195,7 +195,10 @@ const replicationForms = [
   effect("retries from #{n}", ([index], c) => c.message?.reject && c.sent((m) => m.to === c.message!.from && m.index + 1 === index)),
   effect("resets its timer", (_, c) => c.had("messageDelivered", (_, is) => is.timer.elapsedTicks === 0)),
   effect("confirms that {store} leads", ([store], c) => c.message?.from === store && c.sent((m) => m.to === store && m.readContext)),
-  effect("sees that {store} still follows", ([store], c) => isAnswer(c, MessageType.HEARTBEAT_RESPONSE, store) && !c.logged("term")),
+  effect(
+    "sees that {store} still follows",
+    ([store], c) => isAnswer(c, MessageType.HEARTBEAT_RESPONSE, store) && !c.logged("(higher|lower) term"),
+  ),
   effect("answers the client", (_, c) => c.had("operationEnded")),
   effect("sends a snapshot", (_, c) => c.had("snapshotProgress")),
   effect("installs the snapshot", (_, c) => c.had("snapshotRestored")),
