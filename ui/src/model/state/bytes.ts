@@ -11,9 +11,11 @@ const escapedInBytes = /[^ -~]|['\\]/g;
 const shortEscapes: Readonly<Record<string, string>> = { "\n": "\\n", "\t": "\\t", "\r": "\\r", "\\": "\\\\", "'": "\\'" };
 /** Words that need quotes, because a command would take them for something else. */
 const ambiguous = /^$|[\s"';=]|^--|^(if|and|absent)$|^-?[‐-―−ー]|^\$?\p{QMark}/iu;
+/** A text gets the first of these whose closing quote it does not contain. */
+const quotePairs = ['""', "''", "“”"];
 
 /**
- * Formats a key or value as it can be typed in a command: Kyoto, "New York", $'two\nlines'. The notation is described in
+ * Formats a key or value as it can be typed in a command: Kyoto, "New York", “O'Brien "x"”, $'two\nlines'. The notation is described in
  * command/tokenizer.ts. After lengthMax characters, or bytes that are not text, it ends with "…".
  */
 export function formatBytes(bytes: Uint8Array, lengthMax = 200): string {
@@ -21,14 +23,14 @@ export function formatBytes(bytes: Uint8Array, lengthMax = 200): string {
   const cut = (text ?? bytes).length > lengthMax;
   const shown = text !== null ? cutText(text, lengthMax) : String.fromCharCode(...bytes.subarray(0, lengthMax));
   const end = cut ? "…" : "";
-  if (text === null || hasUnprintable.test(text) || (text.includes('"') && text.includes("'"))) {
+  const quotes = quotePairs.find(([, closing]) => !text?.includes(closing));
+  if (text === null || hasUnprintable.test(text) || !quotes) {
     const hex = (c: string) =>
       Array.from(text === null ? [c.charCodeAt(0)] : encoder.encode(c), (b) => `\\x${b.toString(16).padStart(2, "0")}`).join("");
     return `$'${shown.replace(text === null ? escapedInBytes : escapedInText, (c) => shortEscapes[c] ?? hex(c))}'${end}`;
   }
   // A cut text gets quotes, too, so that nobody takes the end for a part of it.
-  const quote = !cut && !ambiguous.test(text.normalize("NFKC")) ? "" : text.includes('"') ? "'" : '"';
-  return quote + shown + quote + end;
+  return cut || ambiguous.test(text.normalize("NFKC")) ? quotes[0] + shown + quotes[1] + end : text;
 }
 
 /** null if the bytes are not UTF-8. Events cut long values anywhere, so the last bytes do not matter if they are not shown. */

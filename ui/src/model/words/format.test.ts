@@ -34,3 +34,7 @@ test("an age has the unit that suits it", () => {
     "12 days",
   ]);
 });
+
+test("a text with both kinds of straight quotes needs no escapes", () => {
+  expect(formatBytes(encodeText(`O'Brien "x"`))).toBe(`“O'Brien "x"”`);
+});

@@ -14,6 +14,7 @@ test("text is cut by its width, and never within a character", () => {
 test("text is wrapped at spaces, and within words that are too long", () => {
   expect(wrapText("the store is down; nothing changed", 18, 3)).toEqual(["the store is down;", "nothing changed"]);
   expect(wrapText(`put a ${"x".repeat(99)}`, 20, 2)).toEqual([`put a ${"x".repeat(14)}`, `${"x".repeat(19)}…`]);
+  expect(wrapText("installs the snapshot", 10, Infinity)).toEqual(["installs", "the", "snapshot"]);
   expect(wrapText("", 20, 2)).toEqual([]);
 });
 

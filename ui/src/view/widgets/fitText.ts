@@ -41,7 +41,10 @@ export function wrapText(text: string, width: number, linesMax: number, widthOf:
   const characters = [...text];
   const fitting = Math.max(1, countFitting(characters, width, widthOf));
   const last = characters.slice(0, fitting).findLastIndex((character, at) => canBreak(character, characters[at + 1])) + 1;
-  const first = characters.slice(0, last > fitting / 3 ? last : fitting).join("");
+  // A word is only split if it is too long for a line of its own, and then fills this line first.
+  const wordEnd = characters.findIndex((character, at) => at >= last && character !== " " && canBreak(character, characters[at + 1])) + 1;
+  const fitsBelow = last > 0 && widthOf(characters.slice(last, wordEnd).join("").trimStart()) <= width;
+  const first = characters.slice(0, fitsBelow || last > fitting / 3 ? last : fitting).join("");
   return [first.trimEnd(), ...wrapText(text.slice(first.length).trimStart(), width, linesMax - 1, widthOf)];
 }
 
