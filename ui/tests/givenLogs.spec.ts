@@ -57,3 +57,22 @@ test("the text is still there after a reload", async ({ page, playground }) => {
   await expect(field).toHaveValue("S1 (leader): 1 2\nS2: 1");
   await expect(page.getByRole("region", { name: "Answers" })).toContainText("There are 2 servers");
 });
+
+test("on a phone, the answers have their whole height, and the table stays put when an edit changes them", async ({ page, playground }) => {
+  await playground.open();
+  await playground.openNewRun();
+  await page.getByRole("dialog").getByRole("button", { name: "Enter logs" }).click();
+  await page.setViewportSize({ width: 390, height: 664 });
+  const dialog = page.getByRole("dialog", { name: "Enter logs" });
+  await dialog.getByRole("textbox").fill(figures["7"]);
+  const answers = dialog.getByRole("region", { name: "Answers" });
+  await expect(answers).toContainText("Only safe entries");
+  expect(await answers.evaluate((element) => element.scrollHeight - element.clientHeight)).toBeLessThanOrEqual(1);
+
+  const table = dialog.getByRole("table", { name: "Given logs" });
+  await table.getByRole("button", { name: /^Entry 1 of a,/ }).click();
+  const before = (await table.boundingBox())!;
+  await page.keyboard.press("9");
+  await expect(answers).not.toContainText("Only safe entries");
+  await expect.poll(async () => Math.abs((await table.boundingBox())!.y - before.y)).toBeLessThan(2);
+});

@@ -34,6 +34,9 @@
   /** The text after the last key. */
   let typed = "";
   let answers: HTMLElement;
+  let picture: HTMLElement;
+  /** The user's last click or key went to the table. */
+  let usesPicture = false;
   let addButton = $state<HTMLElement>();
   $effect(() => void (analysis && (guess = noGuess())));
 
@@ -51,6 +54,18 @@
     const cause = wordSentence(problem.cause);
     return problem.line > 0 ? t("Line {line}: {cause}.", { line: problem.line, cause }) : toSentence(cause);
   });
+
+  // In one column, the table is below the answers, and must not move when an edit in it changes their height.
+  $effect.pre(() => {
+    void [shown, guess];
+    if (!usesPicture) return;
+    const { top } = picture.getBoundingClientRect();
+    void tick().then(() => picture?.closest("dialog")?.scrollBy(0, picture.getBoundingClientRect().top - top));
+  });
+
+  function noteInput({ target }: Event): void {
+    usesPicture = picture.contains(target as Node);
+  }
 
   function isMarked({ server, index }: Place, term: number): boolean {
     if (frames) return term === walk?.run?.first.term && index >= walk.run.first.index && index <= walk.run.last.index;
@@ -111,6 +126,8 @@
   }
 </script>
 
+<svelte:window onpointerdowncapture={noteInput} onkeydowncapture={noteInput} />
+
 <div class="editor">
   <div class="column">
     <label for={id}>{t("Type or paste a line for each server, with the term of each entry.")}</label>
@@ -143,7 +160,7 @@
     {#if problem?.choices.length}
       <Readings choices={problem.choices} onchoose={(text) => replaceText(() => draft.replace(text))} />
     {/if}
-    <div class={["column picture", { walks: frames, outdated: problem }]} inert={problem !== null}>
+    <div class={["column picture", { walks: frames, outdated: problem }]} inert={problem !== null} bind:this={picture}>
       {#if servers.length > 0}
         <GivenTable
           {servers}
@@ -322,11 +339,8 @@
     padding-top: 0.6rem;
     border-top: 1px solid var(--line);
 
-    /* In one column, the table is below them, and must not move while it is edited. */
     @media (max-width: 860px) {
       &.answered {
-        height: 19rem;
-        overflow: hidden auto;
         padding-bottom: 0.6rem;
         border-bottom: 1px solid var(--line);
       }
