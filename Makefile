@@ -280,8 +280,8 @@ $(modules): ui/package.json ui/package-lock.json
 build_tool = cd ui && node_modules/.bin/vite build --ssr $(1) --outDir $(@D:ui/%=%) --bypass-lock --logLevel warn
 
 # The recorder runs as soon as it is built, so it stands for ui/build/openings.
-$(openings): $(filter $(addprefix ui/,public/lessons% src/lesson/% src/model/% src/pb/% %/opening.ts %/playbackSpeeds.ts),$(ui_files)) \
-	$(patsubst %,ui/tools/lessons/%.ts,recordOpenings openingRecorder wasmCluster wasmAnalyzer) $(wasm) $(wasm_js) $(given) $(modules)
+$(openings): $(filter $(addprefix ui/,public/lessons% locales/%/first-minute.md tools/gettext/% src/lesson/% src/model/% src/pb/% %/opening.ts %/playbackSpeeds.ts),$(ui_files)) \
+	$(patsubst %,ui/tools/lessons/%.ts,recordOpenings openingRecorder introduction wasmCluster wasmAnalyzer) $(wasm) $(wasm_js) $(given) $(modules)
 	@.ci/need node
 	$(call build_tool,tools/lessons/recordOpenings.ts)
 	@node $@ $(filter-out %/README.md,$(wildcard ui/public/lessons/en/*.md))

@@ -58,7 +58,8 @@ function courseHashes(): string[] {
 
 /** Each also gets what its modules import, unless an earlier one has that. */
 const chunkGroups = [
-  { name: "page", tags: ["$initial" as const], test: (id: string) => !/\/(index\.html|src\/(main|serviceWorker)\.ts)$/.test(id) },
+  { name: "first", tags: ["$initial" as const], test: (id: string) => !/\/(index\.html|src\/(main|serviceWorker)\.ts)$/.test(id) },
+  { name: "page", test: /src\/page\.ts$/ },
   { name: "commands", test: /src\/model\/command\/(commandLine|commandActions|conditions)\.ts$|\/CommandMenu\.svelte$/ },
   { name: "timeTravel", test: /src\/source\/simulation\/timeTravel\.ts$/ },
   // As files of their own, these would be smaller than their headers and their loss in compression.
@@ -119,6 +120,8 @@ export default defineConfig(({ isSsrBuild, mode }) => ({
     rolldownOptions: {
       // It reads like a warning, in every build on a slow machine.
       checks: { bundlerTimings: false },
+      // Otherwise, the stage would bring every module that this one exports into the first chunk.
+      treeshake: { moduleSideEffects: (id) => (id.includes("/src/model/words/describe/") ? false : undefined) },
       output: {
         // Only the entry script is called index. Svelte has a module of a similar name.
         chunkFileNames: ({ name }) => `assets/${name.replace(/^index-/, "svelte-")}-[hash].js`,

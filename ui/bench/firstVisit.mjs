@@ -7,6 +7,9 @@ const bytesPerMilli = 200;
 const roundTripMillis = 150;
 const packetBytes = 1460;
 
+/** The budget for all that a browser receives on a first visit until the core runs. */
+export const visitBytesMax = 2_200_000;
+
 /**
  * A network in front of the server. Unlike the browser's own throttling, it also slows down workers and the service worker. A connection
  * takes a round trip to open, and all connections take turns with their packets.
@@ -53,20 +56,23 @@ async function slowNetwork(serverPort) {
   return network;
 }
 
-/** Runs in the page. Clicks a button as soon as it takes a click, and notes when the stage shows the effect, and when the core runs. */
-function clickFirst({ name, effect }) {
+/** Runs in the page. Notes when the first message is painted, when a click on a button has had its effect, and when the core runs. */
+function clickFirst({ name, effect, moves }) {
   const find = () => [...document.querySelectorAll("button:enabled")].find((b) => b.textContent.trim() === name);
   const until = (condition) =>
     new Promise((resolve) => {
       const check = () => (condition() ? resolve() : requestAnimationFrame(check));
       check();
     });
+  const paintedMillis = () => new Promise(requestAnimationFrame).then(() => performance.now());
+  globalThis.moveMillis = until(() => document.querySelector("[data-message-id]")).then(paintedMillis);
   globalThis.clickMillis = (async () => {
+    // The click would end the heartbeats.
+    if (moves) await globalThis.moveMillis;
     await until(() => document.querySelector("[data-store-id]") && find());
     // A lesson ignores a click just after the end of a step.
     await until(() => document.querySelector(effect) ?? find()?.click());
-    await new Promise(requestAnimationFrame);
-    return performance.now();
+    return paintedMillis();
   })();
   const PlainWorker = Worker;
   globalThis.coreRuns = new Promise((resolve) => {
@@ -79,10 +85,11 @@ function clickFirst({ name, effect }) {
   });
 }
 
-export const firstMinute = { hash: "", name: "Crash S1", effect: '[data-store-id="1"][aria-label*="down"]' };
+export const firstMinute = { hash: "", moves: true, skip: "Skip", name: "Crash S1", effect: '[data-store-id="1"][aria-label*="down"]' };
 export const firstMinuteInChinese = {
   ...firstMinute,
   locale: "zh-CN",
+  skip: "跳过",
   name: "让 S1 崩溃",
   effect: '[data-store-id="1"][aria-label*="宕机"]',
 };
@@ -92,22 +99,27 @@ export const addressedLesson = {
   effect: '[data-messages-in-flight]:not([data-messages-in-flight="0"])',
 };
 
-/** Returns when the first click had its effect, when the wasm had arrived, and all bytes until the core ran, with headers. */
-export async function firstVisit(browser, serverPort, { hash, locale = "en-US", ...click }) {
+/**
+ * Returns when the first picture moved, when the first click had its effect, when the wasm had arrived, and all bytes until the core ran,
+ * with headers. skip: the button that leads to the playground, because the introduction starts no core.
+ */
+export async function firstVisit(browser, serverPort, { hash, locale = "en-US", skip = "", ...click }) {
   const network = await slowNetwork(serverPort);
-  const context = await browser.newContext({ locale, viewport: { width: 1440, height: 900 } });
+  const context = await browser.newContext({ locale, reducedMotion: "no-preference", viewport: { width: 1440, height: 900 } });
   try {
     const page = await context.newPage();
     await page.addInitScript(clickFirst, click);
     await page.goto(network.url + hash, { waitUntil: "commit" });
     const clickMillis = await page.evaluate(() => globalThis.clickMillis);
+    const moveMillis = click.moves ? await page.evaluate(() => globalThis.moveMillis) : NaN;
+    if (skip) await page.getByRole("button", { name: skip, exact: true }).click();
     await page.evaluate(() => globalThis.coreRuns);
     const { bytes } = network;
     const requests = await page.evaluate(() => performance.getEntriesByType("resource").map((entry) => entry.toJSON()));
     if (process.argv.includes("--waterfall")) {
       for (const r of requests) console.log(`${r.startTime.toFixed(0)}–${r.responseEnd.toFixed(0)} ms  ${r.transferSize} bytes  ${r.name}`);
     }
-    return { clickMillis, wasmMillis: requests.find(({ name }) => name.endsWith(".wasm")).responseEnd, bytes };
+    return { moveMillis, clickMillis, wasmMillis: requests.find(({ name }) => name.endsWith(".wasm")).responseEnd, bytes };
   } finally {
     await context.close();
     network.close();

@@ -10,7 +10,7 @@ import { chromium } from "@playwright/test";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { commonArgs, executablePath } from "../chromium.js";
-import { addressedLesson, firstMinute, firstMinuteInChinese, firstVisit } from "./firstVisit.mjs";
+import { addressedLesson, firstMinute, firstMinuteInChinese, firstVisit, visitBytesMax } from "./firstVisit.mjs";
 import { measureFind } from "./find.mjs";
 import { measureGivenLogs } from "./givenLogs.mjs";
 import { measureGrading } from "./grading.mjs";
@@ -109,18 +109,18 @@ async function measurePresent(browser, url) {
 
 async function measureFirstVisit(browser) {
   // The network decides these times, so they vary little.
-  const { clickMillis, wasmMillis, megabytes, share, later } = await medians(3, async () => {
+  const { moveMillis, clickMillis, wasmMillis, bytes, later } = await medians(3, async () => {
     const visit = await firstVisit(browser, port, firstMinute);
     const inChinese = await firstVisit(browser, port, firstMinuteInChinese);
-    return { ...visit, megabytes: visit.bytes / 1e6, share: visit.clickMillis / visit.wasmMillis, later: inChinese.clickMillis - visit.clickMillis };
+    return { ...visit, later: inChinese.clickMillis - visit.clickMillis };
   });
-  printRow("1.6 Mbit/s, 150 ms: first click (ms)", clickMillis.toFixed(0));
+  printRow("1.6 Mbit/s, 150 ms: the first picture moves (ms)", moveMillis.toFixed(0), "1000", moveMillis <= 1000);
+  printRow("1.6 Mbit/s, 150 ms: first click (ms)", clickMillis.toFixed(0), "1500", clickMillis <= 1500);
   printRow("1.6 Mbit/s, 150 ms: the wasm has arrived (ms)", wasmMillis.toFixed(0));
-  printRow("first click, share of the time until the wasm has arrived", share.toFixed(2), "0.33", share <= 1 / 3);
   printRow("first click in Chinese, later than in English (ms)", later.toFixed(0), "500", later <= 500);
   const lesson = await firstVisit(browser, port, addressedLesson);
-  printRow("the same in a lesson that is opened by its address", (lesson.clickMillis / lesson.wasmMillis).toFixed(2));
-  printRow("received on a first visit until the core runs (MB)", megabytes.toFixed(3), "2.2", megabytes <= 2.2);
+  printRow("first click in a lesson that is opened by its address (ms)", lesson.clickMillis.toFixed(0));
+  printRow("received on a first visit until the core runs (MB)", (bytes / 1e6).toFixed(3), visitBytesMax / 1e6, bytes <= visitBytesMax);
 }
 
 /** The machine's speed changes by the minute, so the two programs take turns. */
@@ -152,7 +152,8 @@ async function measureRulesInTurns(browser, url, program) {
 
 async function measureOnce(browser, serverPort) {
   const { workMillisPerSecond, workMillisP95 } = await playback(browser, `http://127.0.0.1:${serverPort}/`);
-  const { clickMillis } = await firstVisit(browser, serverPort, firstMinute);
+  // The first picture of the last release stands still.
+  const { clickMillis } = await firstVisit(browser, serverPort, { ...firstMinute, moves: false });
   return { work: workMillisPerSecond, frame: workMillisP95, click: clickMillis };
 }
 

@@ -18,24 +18,22 @@ test("the first minute is played to its end", async ({ served, tab }) => {
   await tab.find("heading", "Which store will take over?");
   await tab.click("button", /^S3 on the stage/);
   await tab.shows(/Yes, S3/);
-  await tab.click("button", "Next");
-  await expect.poll(() => tab.text("textbox", "Command")).toBe("get city");
-  await tab.enter("");
+  await tab.click("button", "Is the data still there?");
   await tab.find("heading", /nothing was lost/);
-  await tab.click("button", "Next");
-  await expect.poll(() => tab.text("textbox", "Command")).toBe("put city ");
-  await tab.enter("New York");
+  await tab.click("button", "Change the city to Lima");
   await tab.find("button", "Why does that work?");
   await tab.click("button", "Let me try things");
   await tab.find("listitem", /^S1, down/);
+  await tab.shows(/Can you make two leaders/);
   await tab.click("button", "Your runs");
-  await tab.shows(/crash S1.*put city "New York"/);
+  await tab.shows(/crash S1.*put city Lima/);
 });
 
 test("the core runs after at most 4 MB, from the server and from the static site", async ({ served, staticHost, tab }) => {
   for (const url of [served, `${staticHost}course/`]) {
     const responses = recordResponses(url);
     await tab.open(url);
+    await tab.click("button", "Skip");
     // Only when the core runs does the page ask for its service worker, and load its dialogs in advance. Either may come first.
     const firstAfter = (): number => responses.findIndex(({ path }) => /\/(sw\.js|ShareDialog-[\w-]+\.(css|js))$/.test(path));
     await expect.poll(firstAfter).toBeGreaterThan(0);

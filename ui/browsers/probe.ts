@@ -70,7 +70,7 @@ export async function withProbe(port: number, use: (url: string) => Promise<void
     if (isPage) delete headers["accept-encoding"];
     const forwarded = request({ host, port, method, path, headers }, async (response) => {
       responsesByHost.get(headers.host!)?.push({ path, bytes: Number(response.headers["content-length"] ?? 0) });
-      if (path.endsWith(".css")) await setTimeout(path.includes("/page-") ? themeDelayMillis : styleSheetDelayMillis);
+      if (path.endsWith(".css")) await setTimeout(path.includes("/first-") ? themeDelayMillis : styleSheetDelayMillis);
       if (outgoing.destroyed) return void response.destroy(); // The browser has left the page.
       if (isPage) delete response.headers["content-length"];
       outgoing.writeHead(response.statusCode!, response.headers);

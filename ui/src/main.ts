@@ -1,44 +1,62 @@
-import { flushSync, mount } from "svelte";
+/** Starts with the introduction on a first visit, and otherwise with the page. Whatever this file imports delays the first picture. */
+import { mount, unmount } from "svelte";
 import "./theme.css";
 import "./elements.css";
-import App from "./App.svelte";
-import { t } from "./i18n";
 import { chooseLanguage } from "./i18n/choice";
-import { openAddress } from "./places";
+import { formatRoute } from "./model/navigation/route";
 import { keepSecretsOverReloads } from "./source/secrets";
-import { loadWasm } from "./source/simulation/loadWasm";
-import { saveWorkWhenLeaving } from "./source/work/work";
-import { address } from "./view/session/navigation/address";
+import { loadFirstMinute, type RecordedLesson } from "./source/simulation/recordedLesson";
+import { hasTabHadRun } from "./source/storage";
+import { serverClasses } from "./view/learning/classroom/serverClasses";
+import Introduction, { type Exit } from "./view/learning/introduction/Introduction.svelte";
 import { language } from "./view/session/language.svelte";
-import { notices } from "./view/session/notices.svelte";
-import { whenIdle } from "./view/widgets/whenIdle";
+import { address } from "./view/session/navigation/address";
+import { isFirstVisit } from "./view/session/preferences.svelte";
+
+/** A server that takes longer to say whether a class is going on does not hold up the first picture. */
+const classMillisMax = 3000;
 
 const target = document.getElementById("app")!;
+const loadPage = (): Promise<typeof import("./page")> => import("./page");
 
-function start(): Promise<void> {
-  saveWorkWhenLeaving();
-  const opened = openAddress();
-  mount(App, { target });
-  flushSync();
-  // Without this mark, startFailure.ts explains why the page has not started.
-  target.dataset.started = "";
-  import("./view/widgets/browser/adapt").catch(() => {}); // The page works without it.
-  // On a slow network, the core would hold up the small files of the first place.
-  void opened
-    .then(() => void language.loadRest())
-    .then(() => loadWasm({ inAdvance: true }))
-    .then(() => import.meta.env.PROD && !address.embedded && whenIdle(() => language.keepForOffline()));
-  return opened;
+/** Resolves with null if the page is to start without the introduction. */
+async function findIntroduction(): Promise<RecordedLesson | null> {
+  if (address.hash() || address.embedded || address.presents() || !isFirstVisit() || hasTabHadRun()) return null;
+  const tooLate = new Promise<null>((resolve) => setTimeout(resolve, classMillisMax, null));
+  const [recorded, classes] = await Promise.all([loadFirstMinute().catch(() => null), Promise.race([serverClasses(), tooLate])]);
+  if (!classes?.isOpen) return recorded;
+  // Somebody who opens the page for the first time during a class has come to join it.
+  address.set(formatRoute({ kind: "join", code: "" }), "replace");
+  return null;
 }
 
-/** Nothing is shown before the catalogue has arrived, which may be after the load event. */
-async function startIn(tag: string): Promise<void> {
-  target.dataset.started = "";
-  const isLoaded = await language.loadFirst(tag);
-  await start();
-  if (!isLoaded) notices.error(() => t("Your language could not be loaded. Reload the page to try again."));
+/** Resolves when the reader leaves it, and the page is there to take its place. */
+async function introduce(recorded: RecordedLesson): Promise<Exit | null> {
+  let introduction!: ReturnType<typeof mount>;
+  const left = new Promise<Exit | null>((onexit) => {
+    introduction = mount(Introduction, { target, props: { recorded, onexit } });
+    address.onChange(() => onexit(null));
+  });
+  // A failure is explained once the reader needs the page.
+  loadPage().then((page) => page.loadRest(), console.warn);
+  const exit = await left;
+  await loadPage();
+  await unmount(introduction);
+  return exit;
+}
+
+async function start(): Promise<void> {
+  const tag = chooseLanguage(address.search());
+  const [hasLanguage, recorded] = await Promise.all([tag === "en" || language.loadFirst(tag), findIntroduction()]);
+  const exit = recorded && (await introduce(recorded));
+  const page = await loadPage();
+  await (exit ? page.startAfter(exit, target, !hasLanguage) : page.start(target, !hasLanguage));
 }
 
 keepSecretsOverReloads(address.reload);
-const chosen = chooseLanguage(address.search());
-void (chosen === "en" ? start() : startIn(chosen));
+// Without this mark, or after the event below, startFailure.ts explains why the page has not started.
+target.dataset.started = "";
+start().catch((error: unknown) => {
+  reportError(error);
+  dispatchEvent(new Event("raftplay-failed"));
+});

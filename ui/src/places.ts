@@ -1,15 +1,12 @@
 /** Which activity a route leads to. All but the playground are loaded when they are first needed. */
 import { t } from "./i18n";
-import { lessonRoute, ownRun } from "./model/navigation/route";
 import { cutText } from "./model/state/bytes";
 import { isStaticSite, loadAdvice } from "./source/staticSite";
 import { router, type FindPlace } from "./view/session/navigation/router.svelte";
-import { findPlayground, hasTabHadRun } from "./view/playground/playground.svelte";
+import { findPlayground } from "./view/playground/playground.svelte";
 import { serverClasses } from "./view/learning/classroom/serverClasses";
 import { dialogs } from "./view/session/dialogs.svelte";
 import { panels } from "./view/session/panels.svelte";
-import { isFirstVisit } from "./view/session/preferences.svelte";
-import { address } from "./view/session/navigation/address";
 
 const findPlace: FindPlace = async (route, signal) => {
   switch (route.kind) {
@@ -52,21 +49,8 @@ const findPlace: FindPlace = async (route, signal) => {
   }
 };
 
-/** A server that takes longer to say whether a class is going on does not hold up the first place. */
-const classMillisMax = 3000;
-
-/** Somebody who opens the page for the first time during a class has come to join it, and not for the first minute. */
-const findFirstMinuteOrClass: FindPlace = async (route, signal) => {
-  const firstMinute = findPlace(route, signal);
-  const tooLate = new Promise<null>((resolve) => setTimeout(resolve, classMillisMax, null));
-  const classes = await Promise.race([serverClasses(), tooLate]);
-  return classes?.isOpen ? findPlace({ kind: "join", code: "" }, signal) : firstMinute;
-};
-
 export function openAddress(): Promise<void> {
-  const isNew = isFirstVisit() && !address.embedded && !address.presents() && !hasTabHadRun();
-  const home = isNew ? lessonRoute("first-minute") : ownRun;
   // The dialog of a class must not wait until the core has loaded.
   void serverClasses();
-  return router.start((route, signal) => (isNew && route === home ? findFirstMinuteOrClass : findPlace)(route, signal), home);
+  return router.start(findPlace);
 }

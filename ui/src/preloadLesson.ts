@@ -1,23 +1,23 @@
 /**
- * Asks for the catalogue of the user's language, and for the files of a lesson that the page is about to open, together with the page's own.
- * That saves several round trips. The build puts this script into index.html (inlineCode.ts). A wrong guess only costs time: places.ts
- * decides what is opened.
+ * Asks for the catalogue of the user's language, and for the files of the first place, together with those that index.html names. That
+ * saves several round trips. The build puts this script into index.html (inlineCode.ts). A wrong guess only costs time: main.ts and
+ * places.ts decide what is opened.
  */
 import { catalogAddresses, chooseLanguage } from "./i18n/choice";
 
 /** The build lists the files in the page, so that the hash of this script does not depend on them. */
 const listed = (name: string): string[] => document.querySelector<HTMLMetaElement>(`[name=raftplay-${name}]`)!.content.split(" ");
 
-/** The first minute waits until the server has said that no class is going on. A static site has no server. */
+/** The introduction waits until the server has said that no class is going on. A static site has no server. */
 const classes = document.querySelector("[name=raftplay-site]") ? [] : ["classroom.json"];
 
 function filesOfFirstPlace(): readonly string[] {
-  if (location.hash) return /^#(learn|lesson=)/.test(location.hash) ? listed("lesson") : [];
+  if (location.hash) return /^#(learn|lesson=)/.test(location.hash) ? [...listed("page"), ...listed("lesson")] : listed("page");
   try {
     const isKnown = Object.keys(localStorage).some((key) => key.startsWith("raftplay"));
-    return isKnown || location.search.includes("embed") ? [] : [...listed("lesson"), ...listed("first-minute"), ...classes];
+    return isKnown || /embed|present/.test(location.search) ? listed("page") : [...listed("introduction"), ...classes];
   } catch {
-    return [];
+    return listed("page");
   }
 }
 

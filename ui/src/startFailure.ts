@@ -23,10 +23,16 @@ async function loadCatalog(): Promise<CatalogFile | null> {
   return address ? ((await (await fetch(address)).json()) as CatalogFile) : null;
 }
 
-addEventListener("load", async () => {
-  const app = document.getElementById("app")!;
+addEventListener("load", () => {
   const isStyled = getComputedStyle(document.documentElement).getPropertyValue("--bg") !== "";
-  if (isStyled && isRecent && "started" in app.dataset) return;
+  if (!isStyled || !isRecent || !("started" in document.getElementById("app")!.dataset)) void explain();
+});
+// The load event does not wait for what main.ts imports later.
+addEventListener("raftplay-failed", () => void explain());
+
+async function explain(): Promise<void> {
+  const app = document.getElementById("app")!;
+  if (app.hidden) return;
   app.hidden = true;
   translated = await loadCatalog().catch(() => null);
   const sentence = await findCause();
@@ -38,7 +44,7 @@ addEventListener("load", async () => {
   const paragraph = main.appendChild(document.createElement("p"));
   paragraph.setAttribute("role", "alert");
   paragraph.textContent = sentence;
-});
+}
 
 /** Returns "" if the page goes to an address at which it can start. */
 async function findCause(): Promise<string> {

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { Locator, Page } from "@playwright/test";
 import { read } from "./clock";
+import { playIntroduction } from "./introduction";
 import { drop, expect, skipAhead, test, violations } from "./playground";
 
 const card = (page: Page) => page.getByRole("region", { name: "Lesson" });
@@ -10,20 +11,7 @@ test.describe("the first visit", () => {
 
   test("begins with a cluster to break, and ends with a choice", { tag: "@main" }, async ({ page }) => {
     await page.goto("./");
-    await page.getByRole("button", { name: "Crash S1" }).click();
-    await expect(page.getByRole("heading", { name: "Which store will take over?" })).toBeVisible();
-    await expect(card(page).getByRole("status")).toContainText("The first store with a full ring");
-    await page.getByRole("button", { name: /^S3 on the stage/ }).click();
-    await expect(page.getByText("Yes, S3")).toBeVisible();
-    await page.getByRole("button", { name: "Next", exact: true }).click();
-    const command = page.getByRole("textbox", { name: "Command" });
-    await expect(command).toHaveValue("get city");
-    await command.press("Enter");
-    await expect(page.getByRole("heading", { name: /nothing was lost/ })).toBeVisible();
-    expect(await violations(page)).toEqual([]);
-    await page.getByRole("button", { name: "Next", exact: true }).click();
-    await command.pressSequentially("Oslo");
-    await command.press("Enter");
+    await playIntroduction(page);
     await page.getByRole("button", { name: "Why does that work?" }).click();
     await expect(card(page)).toContainText("Lesson 2 of 41");
     // The page knows its visitor now.
@@ -36,8 +24,9 @@ test.describe("the first visit", () => {
     await expect(page.getByRole("button", { name: "Crash S1" })).toBeVisible();
     await page.keyboard.press("Enter");
     await expect(page.getByRole("heading", { name: "Which store will take over?" })).toBeVisible();
+    await expect(card(page).getByRole("status")).toContainText("The first store with a full ring");
     await page.keyboard.press("2");
-    await expect(card(page).getByRole("status")).toContainText(/Your answer is wrong\.\s+Another store.s ring was full first\..*The right answer is: S3/s);
+    await expect(card(page).getByRole("status")).toContainText(/Your answer is wrong\.\s+Another store.s ring was full first\./);
     await page.getByRole("button", { name: "Skip" }).press("Enter");
     await expect(page.getByRole("button", { name: "Pause" })).toBeVisible();
     await page.reload();

@@ -1,4 +1,7 @@
+import { existsSync } from "node:fs";
 import type { Page, Route } from "@playwright/test";
+import { firstMinute, firstVisit, visitBytesMax } from "../bench/firstVisit.mjs";
+import { playIntroduction } from "./introduction";
 import { expect, test, violations } from "./playground";
 
 /** Returns the requests for the core, which the test has to answer. */
@@ -8,31 +11,113 @@ async function holdCore(page: Page): Promise<Route[]> {
   return held;
 }
 
-test.describe("the first minute", () => {
+test.describe("the introduction", () => {
   test.use({ firstVisit: true });
 
-  test("takes clicks before the core has arrived, and a typed command waits for it", async ({ page, playground }) => {
-    const held = await holdCore(page);
+  test("is played to its end before the rest of the page has arrived, and its dare waits for the core", async ({ page, playground }) => {
+    const core = await holdCore(page);
+    const rest = new Promise<Route>((resolve) => void page.route(/assets\/page-.*\.js$/, resolve));
     await page.goto("./");
-    await playground.button("Crash S1").click();
-    await page.getByRole("heading", { name: "Which store will take over?" }).waitFor();
-    await page.getByRole("button", { name: /^S3 on the stage/ }).click();
-    await playground.button("Next").click();
-    await expect(page.getByRole("button", { name: /^S3 on the stage.*leader/ })).toBeVisible();
-    await expect(playground.command).toHaveValue("get city");
-    await expect(page.getByRole("progressbar")).toHaveCount(0);
-    await playground.command.press("Enter");
-    await expect(page.getByRole("progressbar", { name: /download/ })).toBeVisible();
-    await playground.command.press("Enter");
-    await expect(playground.command).toHaveValue("get city");
+    await expect(page.getByRole("banner")).toContainText(/raftplay.*Raft/);
     expect(await violations(page)).toEqual([]);
+    await playIntroduction(page);
+    await expect(page.getByText("Can you make two leaders?")).toBeVisible();
+    expect(await violations(page)).toEqual([]);
+    expect(core).toEqual([]);
 
-    await held[0].continue();
-    await expect(page.getByRole("heading", { name: /nothing was lost/ })).toBeVisible();
-    await expect(playground.answers.getByRole("listitem").filter({ hasText: "get city" })).toHaveCount(1);
-    await expect(page.getByRole("progressbar")).toHaveCount(0);
-    expect(held).toHaveLength(1);
+    await playground.button("Let me try things").click();
+    await expect(page.getByRole("status")).toHaveText("Loading…");
+    await (await rest).continue();
+    await expect(page.getByRole("progressbar", { name: /download/ })).toBeVisible();
+    await expect.poll(() => core.length).toBe(1);
+    await core[0].continue();
+    await expect(page.getByRole("region", { name: "Notices" })).toContainText("Can you make two leaders?");
   });
+
+  test("has a dare that cutting off the leader meets, and that stays until it is dismissed", async ({ page, playground }) => {
+    await page.goto("./");
+    await playIntroduction(page);
+    await playground.button("Let me try things").click();
+    const dare = page.getByRole("status").filter({ hasText: "two leaders" });
+    await expect(dare).toContainText("Can you make two leaders?");
+    await playground.order("partition S3");
+    await expect(dare).toContainText("You have made two leaders.");
+    await expect(page.getByRole("button", { name: /on the stage.*leader/ })).toHaveCount(2);
+    await dare.getByRole("button", { name: "Dismiss" }).click();
+    await expect(dare).toHaveCount(0);
+  });
+
+  test("stands still with reduced motion, and only a click on S1 crashes a store", async ({ page }) => {
+    await page.clock.install();
+    await page.goto("./");
+    const store = (id: number) => page.getByRole("button", { name: new RegExp(`^S${id} on the stage`) });
+    await store(2).click();
+    for (let millis = 0; millis < 1000; millis += 100) {
+      await page.clock.runFor(100);
+      expect(await page.locator("[data-message-id]").count()).toBe(0);
+    }
+    await expect(page.getByRole("button", { name: /on the stage.*down/ })).toHaveCount(0);
+    await expect(page.getByRole("menu")).toHaveCount(0);
+    await store(1).click();
+    await expect(store(1)).toHaveAccessibleName(/down/);
+  });
+
+  test("explains a log that is pasted on it", async ({ page }) => {
+    await page.goto("./");
+    await page.getByRole("button", { name: "Crash S1" }).waitFor();
+    await page.evaluate(() => {
+      const clipboardData = new DataTransfer();
+      clipboardData.setData("text", `{"level":"warn","ts":"2026-04-07T09:00:01.000Z","msg":"rejected connection","error":"tls: x509: certificate has expired"}`);
+      document.body.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true }));
+    });
+    await expect(page.getByRole("region", { name: "What the logs show" })).toContainText("certificate");
+  });
+
+  test.describe("with motion", () => {
+    test.use({ contextOptions: { reducedMotion: "no-preference" } });
+
+    test("has heartbeats again and again, and its stage never shows a word that it does not explain", async ({ page }) => {
+      const words = new Set<string>();
+      await page.exposeFunction("noteText", (text: string) => text.match(/#|\p{L}{2,}/gu)?.forEach((word) => words.add(word)));
+      await page.addInitScript(() => {
+        const { noteText } = window as unknown as { noteText(text: string): void };
+        const read = (): void => noteText(document.querySelector("main")?.innerText ?? "");
+        new MutationObserver(read).observe(document, { subtree: true, childList: true, characterData: true });
+      });
+      await page.goto("./");
+      for (let round = 0; round < 3; round++) {
+        await page.waitForFunction(() => document.querySelector("[data-message-id]"));
+        await page.waitForFunction(() => !document.querySelector("[data-message-id]"));
+      }
+      await playIntroduction(page);
+      const ofClient = "You put get city Kyoto Lima ok from after ms no answer yet waiting for";
+      const explained = `leader follower candidate down voted vote votes of needs ${ofClient}`.split(" ");
+      expect([...words]).toContain("candidate");
+      expect([...words].filter((word) => !explained.includes(word))).toEqual([]);
+    });
+  });
+});
+
+test("a first visit keeps its budget of bytes, headers included", async ({ browser, baseURL }) => {
+  test.skip(!existsSync("../static/dist/index.html.br"), "The page is not built with brotli: run `make build`.");
+  const { bytes } = await firstVisit(browser, Number(new URL(baseURL!).port), firstMinute);
+  expect(bytes).toBeLessThanOrEqual(visitBytesMax);
+});
+
+test("a lesson takes clicks before the core has arrived, and a step back waits for it", async ({ page, playground }) => {
+  const held = await holdCore(page);
+  await page.goto("./#learn/first-minute");
+  await expect(async () => {
+    await page.keyboard.press("PageDown");
+    await expect(page.getByRole("button", { name: /^S1 on the stage.*down/ })).toBeVisible({ timeout: 1000 });
+  }).toPass();
+  await expect(page.getByRole("progressbar")).toHaveCount(0);
+  await playground.button("Back").click();
+  await expect(page.getByRole("progressbar", { name: /download/ })).toBeVisible();
+  await held[0].continue();
+  await expect(page.getByRole("button", { name: /^S1 on the stage.*leader/ })).toBeVisible();
+  await expect(page.getByRole("progressbar")).toHaveCount(0);
+  expect(held).toHaveLength(1);
 });
 
 test("the playground keeps a command while the download of the core fails and is repeated", async ({ page, playground }) => {

@@ -148,8 +148,8 @@ test("the links and the addresses of all releases still work", async ({ page, pl
   for (const name of new Set(visits.flatMap(({ visit }) => visit.lessons).filter((name) => !list.includes(`(${name}.md)`)))) {
     const before = (await title.allInnerTexts()).join();
     await enterAddress(page, `#learn/${name}`);
-    const first = name === "first-minute" ? playground.button("Crash S1") : page.getByRole("list", { name: /^Step 1 of/ });
-    if (name !== "first-minute") await expect(title, `#learn/${name}`).not.toHaveText(before);
+    const first = page.getByRole("list", { name: /^Step 1 of/ });
+    await expect(title, `#learn/${name}`).not.toHaveText(before);
     await expect(first, `#learn/${name}`).toBeVisible();
   }
 });

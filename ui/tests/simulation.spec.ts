@@ -110,7 +110,8 @@ test.describe("without the core", () => {
   test("a wasm file that fails to load is reported in a sentence", async ({ page }) => {
     await page.route(/\.wasm/, (route) => route.fulfill({ status: 404, body: "" }));
     await page.goto("./");
-    // On a first visit, and later.
+    // After the introduction, and on a later visit.
+    await page.getByRole("button", { name: "Skip" }).click();
     await expect(page.getByRole("alert")).toContainText("could not be loaded");
     await page.evaluate(() => localStorage.setItem("raftplay", "{}"));
     await page.reload();
@@ -121,6 +122,7 @@ test.describe("without the core", () => {
   test("a browser without WebAssembly is reported in a sentence", async ({ page }) => {
     await page.addInitScript(() => Reflect.deleteProperty(globalThis, "WebAssembly"));
     await page.goto("./");
+    await page.getByRole("button", { name: "Skip" }).click();
     await expect(page.getByRole("alert")).toContainText("has no WebAssembly");
   });
 });

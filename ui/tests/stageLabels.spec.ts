@@ -141,10 +141,3 @@ test("a message's tooltip never covers its label", async ({ playground, page }) 
     }
   }
 });
-
-test("the first screen of a first visit points at nothing but its instruction", async ({ playground, page }) => {
-  await page.goto("./#learn/first-minute");
-  await expect(playground.button("Crash S1")).toBeVisible();
-  await expect(page.getByRole("button", { name: /on the stage.*city = Kyoto/ })).toHaveCount(5);
-  await expect(page.getByRole("img", { name: /^Last step/ })).toHaveCount(0);
-});

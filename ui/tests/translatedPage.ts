@@ -84,25 +84,22 @@ export class TranslatedPage {
   /** Plays the first minute to its last step, and calls look at each. */
   async playFirstMinute(look: () => Promise<void>): Promise<void> {
     const { page } = this;
-    const [next, command] = [this.get("button", "Next"), this.get("textbox", "Command")];
-    const act = async (on: Locator, action: () => Promise<void> = () => on.click()): Promise<void> => {
+    const act = async (on: Locator): Promise<void> => {
       await on.waitFor();
       await look();
-      await action();
+      await on.click();
     };
-    await act(this.get("region", "Lesson").getByRole("button", { name: /S1/ }).first());
+    const wayOn = this.get("region", "Lesson").getByRole("button");
+    await act(wayOn);
     await page.getByText(this.name("Click one of them, or press its number.")).waitFor();
     await act(
       this.get("group", "Stores and links")
         .getByRole("button", { name: /^[^–]*\bS3\b[^–]*$/ })
         .first(),
     );
-    await act(next);
-    await expect(command).toHaveValue("get city");
-    await act(command, () => command.press("Enter"));
-    await act(next);
-    await expect(command).toHaveValue(/^put city/);
-    await act(command, () => command.pressSequentially("Oslo\n"));
-    await act(this.get("button", "Why does that work?"), () => Promise.resolve());
+    await act(wayOn);
+    await act(wayOn);
+    await this.get("button", "Why does that work?").waitFor();
+    await look();
   }
 }

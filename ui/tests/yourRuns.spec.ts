@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { Page } from "@playwright/test";
 import { whileTimePasses } from "./clock";
+import { playIntroduction } from "./introduction";
 import { drop, expect, Playground, test, violations } from "./playground";
 import { storedSoFar } from "./storedSoFar";
 
@@ -443,16 +444,7 @@ test.describe("on a first visit", () => {
 
   test("Let me try things keeps the introduction's cluster and the reader's write", async ({ page, playground }) => {
     await page.goto("./");
-    await playground.button("Crash S1").click();
-    await page.getByRole("heading", { name: "Which store will take over?" }).waitFor();
-    await page.keyboard.press("3");
-    await playground.button("Next").click();
-    await expect(playground.command).toHaveValue("get city");
-    await playground.command.press("Enter");
-    await page.getByRole("heading", { name: /nothing was lost/ }).waitFor();
-    await playground.button("Next").click();
-    await expect(playground.command).toHaveValue("put city ");
-    await playground.send("put city Lima");
+    await playIntroduction(page);
     await whileTimePasses(page, () => playground.button("Let me try things").click());
     await playground.button("New run").waitFor();
     await expect(playground.store(down("S1"))).toBeVisible();

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { linkedWords, linkMentions, nameOf, writtenBy, type LinkedNode } from "./mentions";
+import { linkedWords, linkMentions, writtenBy, type LinkedNode } from "./mentions";
+import { nameOf } from "./named";
 import { parseBlocks } from "./richText";
 
 const written = ["put city Oslo", '@S1 put city "New York"; put a 1', "put x on", "put y a", "put 城市 京都", "put z York", "put p c++"];

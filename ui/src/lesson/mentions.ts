@@ -177,9 +177,3 @@ function joinText(nodes: readonly RichNode[]): RichNode[] {
 export function linkedWords(nodes: readonly LinkedNode[]): LinkedWords[] {
   return nodes.flatMap((node) => (typeof node === "string" ? [] : "things" in node ? [node] : linkedWords(node.children)));
 }
-
-/** Equal things have equal names: "S3", "entry 3", "entry 3 of S2", "value Kyoto". */
-export function nameOf(thing: Named): string {
-  if (thing.kind === "store") return `S${thing.storeId}`;
-  return thing.kind === "value" ? `value ${thing.text}` : `entry ${thing.index}${thing.storeId ? ` of S${thing.storeId}` : ""}`;
-}

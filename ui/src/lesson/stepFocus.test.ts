@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import type { Lesson } from "./lesson";
-import { nameOf } from "./mentions";
+import { nameOf } from "./named";
 import { parseLesson } from "./parseLesson";
 import { feedbackTo, namedAt, panelsAt } from "./stepFocus";
 
@@ -36,12 +36,6 @@ test("while a store is open, the table appears only on request", () => {
 
 test("a disk that only feedback mentions needs no table", () => {
   expect(panelsAt(lessonOf(question("A slow disk does that.")), 0).has("logs")).toBe(false);
-});
-
-test("the first minute has no table, and the command line only for a command and its answer", () => {
-  const lesson = parseLesson(readFileSync("public/lessons/en/first-minute.md", "utf8"));
-  const panels = lesson.steps.map((_, at) => [...panelsAt(lesson, at, true)].join());
-  expect(panels).toEqual(["", "", "", "commands", "commands", "commands", "commands"]);
 });
 
 test("feedback and hints name things only once they are shown", () => {

@@ -1,12 +1,9 @@
 /** What the page shows at a step of a lesson: its panels, and the things that its words name. None of this needs a browser. */
-import { formatBytes } from "../model/state/bytes";
-import { displayRole, type DisplayRole } from "../model/state/members";
-import { writesValue } from "../model/logTable/storeLogs";
-import { findEntry, findPeer } from "../model/state/regions";
 import type { Cluster } from "../model/state/state";
 import { joinSentences, withDetail } from "../model/words/format";
 import { hasSeveralRight, type Answer, type Lesson, type Named, type PanelName, type Part, type Question, type Step } from "./lesson";
-import { linkedWords, linkMentions, nameOf, writtenBy, type Written } from "./mentions";
+import { linkedWords, linkMentions, writtenBy, type Written } from "./mentions";
+import { nameOf } from "./named";
 import { parseBlocks, plainText } from "./richText";
 import { isClientRequest } from "./script";
 
@@ -87,12 +84,10 @@ function isAboutLogs(step: Step, lesson: Lesson): boolean {
   );
 }
 
-/** The panels that the lesson has introduced up to a step. opening: it is the first minute. */
-export function panelsAt(lesson: Lesson, stepIndex: number, opening = false): Set<PanelName | "commands"> {
+/** The panels that the lesson has introduced up to a step. */
+export function panelsAt(lesson: Lesson, stepIndex: number): Set<PanelName | "commands"> {
   const steps = lesson.steps.slice(0, stepIndex + 1);
   const panels = new Set<PanelName | "commands">();
-  // The first minute shows the command line only for a command and its answer.
-  if (opening) return steps.slice(-2).some(({ typed }) => typed) ? panels.add("commands") : panels;
   // An opened store shows its own entries, and needs the room.
   const isOpened = openedAt(lesson, stepIndex) > 0;
   for (const step of steps) {
@@ -111,30 +106,4 @@ export function openedAt({ steps }: Lesson, stepIndex: number): number {
   const shown = steps.slice(0, stepIndex + 1).flatMap(({ shows }) => shows);
   const picture = shown.findLast(({ name }) => name === "inside" || name === "stage");
   return picture?.name === "inside" ? picture.storeId || 1 : 0;
-}
-
-/** How a thing looks in the picture. */
-export interface Look {
-  readonly role?: DisplayRole;
-  /** Of an entry; none if the logs have different entries at its index. */
-  readonly term?: number;
-  readonly committed?: boolean;
-}
-
-/** null if the thing does not exist at this instant. A value exists at a store, in a log, or in the client's latest command. */
-export function lookOf(thing: Named, cluster: Cluster, regionId: number): Look | null {
-  const stores = cluster.stores.filter(({ id }) => thing.kind === "value" || thing.storeId === 0 || thing.storeId === id);
-  const peers = stores.flatMap((store) => findPeer(store, regionId) ?? []);
-  if (thing.kind === "store") return stores[0] ? { role: displayRole(stores[0], peers[0]) } : null;
-  if (thing.kind === "entry") {
-    const holders = peers.filter((peer) => findEntry(peer, thing.index));
-    const [term, other] = new Set(holders.map((peer) => findEntry(peer, thing.index)!.term));
-    if (holders.length === 0) return null;
-    return other === undefined ? { term, committed: holders.some(({ commit }) => commit >= thing.index) } : {};
-  }
-  const requests = cluster.operations.findLast(({ workloadClient }) => workloadClient === 0)?.request.requests ?? [];
-  const exists =
-    peers.some(({ keys, entries }) => keys.some(({ value }) => value === thing.text) || entries.some((e) => writesValue(e, thing.text))) ||
-    requests.some(({ request }) => request.case === "put" && formatBytes(request.value.value) === thing.text);
-  return exists ? {} : null;
 }

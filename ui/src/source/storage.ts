@@ -23,3 +23,6 @@ function storage(open: () => Storage): {
 
 export const tabStorage = storage(() => sessionStorage);
 export const sharedStorage = storage(() => localStorage);
+
+/** Reports whether the playground has had a run in this tab. Versions before 0.5 have the last two keys. */
+export const hasTabHadRun = (): boolean => tabStorage.keys().some((key) => /^raftplay\.(ownRun|run|tab)$/.test(key));

@@ -3,7 +3,7 @@ import { fromBinary } from "@bufbuild/protobuf";
 import type { Lesson, Mistake } from "../../src/lesson/lesson";
 import { LessonPlayer } from "../../src/lesson/lessonPlayer";
 import type { LessonCluster } from "../../src/lesson/lessonRuns";
-import { nameOf } from "../../src/lesson/mentions";
+import { nameOf } from "../../src/lesson/named";
 import { namedAt, openedAt, panelsAt, writtenInLesson, writtenInRun } from "../../src/lesson/stepFocus";
 import type { WasmCluster } from "../lessons/wasmCluster";
 import type { SessionState } from "../../src/model/eventLog/sessionState";
@@ -25,23 +25,23 @@ interface Instant {
   readonly other: Run | undefined;
 }
 
-/** opening: the lesson is the first minute. It must have no other mistakes. */
-export async function checkPictures(lesson: Lesson, core: WasmCluster, opening = false): Promise<Mistake[]> {
+/** The lesson must have no other mistakes. */
+export async function checkPictures(lesson: Lesson, core: WasmCluster): Promise<Mistake[]> {
   const mistakes: Mistake[] = [];
   for (const [at, { state, run, other }] of await play(lesson, core)) {
     const own = pictureOf(state);
     const opened = state.cluster.stores.find(({ id }) => id === openedAt(lesson, at));
     const pictures = [opened ? { ...own, inside: await lookInside(core, run, own, opened.id) } : own];
     if (other) pictures.push(pictureOf(await replay(core, other, own.nowMicros)));
-    const sentences = checkStep(lesson, at, pictures, opening);
+    const sentences = checkStep(lesson, at, pictures);
     mistakes.push(...sentences.map((sentence) => ({ line: lesson.steps[at].line, sentence: `Step ${at + 1} ${sentence}` })));
   }
   return mistakes;
 }
 
-function checkStep(lesson: Lesson, stepIndex: number, pictures: readonly Picture[], opening: boolean): string[] {
+function checkStep(lesson: Lesson, stepIndex: number, pictures: readonly Picture[]): string[] {
   const { question, task, script, pointsAt } = lesson.steps[stepIndex];
-  const panels = panelsAt(lesson, stepIndex, opening);
+  const panels = panelsAt(lesson, stepIndex);
   const written = [...writtenInLesson(lesson), ...writtenInRun(pictures[0].cluster)];
   const readings = [
     ...Array.from({ length: (task?.hints.length ?? 0) + 1 }, (_, hints) => ({ stepIndex, chosen: null, hints })),

@@ -1,7 +1,6 @@
 /** What a step of a lesson names or points at, and the page does not show. The page's own functions decide what is shown. */
 import type { Named, Part, PanelName } from "../../src/lesson/lesson";
-import { nameOf } from "../../src/lesson/mentions";
-import { lookOf } from "../../src/lesson/stepFocus";
+import { lookOf, nameOf } from "../../src/lesson/named";
 import { describeClient } from "../../src/model/words/describe/client";
 import type { InsideModel } from "../../src/model/inside/insideModel";
 import { partNames } from "../../src/model/inside/parts";

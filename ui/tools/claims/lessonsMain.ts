@@ -13,7 +13,7 @@ const core = await WasmCluster.start(new URL("../", import.meta.url));
 let [steps, found] = [0, 0];
 for (const file of files) {
   const lesson = await readLesson(file);
-  const mistakes = await checkPictures(lesson, core, basename(file) === "first-minute.md").catch((error: Error) => [
+  const mistakes = await checkPictures(lesson, core).catch((error: Error) => [
     { line: 1, sentence: `The pictures could not be checked: ${error.message}.` },
   ]);
   for (const { line, sentence } of mistakes) console.log(`${isStrict ? "" : "hint: "}${file}:${line}: ${sentence}`);

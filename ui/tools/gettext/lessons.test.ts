@@ -4,7 +4,7 @@ import { afterEach, expect, test } from "vitest";
 import { activate, english } from "../../src/i18n";
 import { parseCatalog, translateCatalog } from "../../src/lesson/catalog";
 import { isForTeachers, type Lesson } from "../../src/lesson/lesson";
-import { nameOf } from "../../src/lesson/mentions";
+import { nameOf } from "../../src/lesson/named";
 import { parseLesson, parseTranslatedLesson } from "../../src/lesson/parseLesson";
 import { parseBlocks, plainText } from "../../src/lesson/richText";
 import { namedIn, writtenInLesson } from "../../src/lesson/stepFocus";

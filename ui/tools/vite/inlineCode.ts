@@ -28,11 +28,12 @@ export function inlineCode(): Plugin {
         const hashes = [script, /<style>(.*)<\/style>/s.exec(html)![1], ...dividerStyles].map(
           (text) => `'sha256-${createHash("sha256").update(text).digest("base64")}'`,
         );
-        const opening = Object.keys(bundle).filter((name) => /\bfirst-minute-.*\.opening$/.test(name));
+        const page = filesOf("page", bundle).filter((name) => !html.includes(name));
         const lists = {
           inline: hashes,
-          lesson: lessonFiles(bundle).filter((name) => !html.includes(name)),
-          "first-minute": ["lessons/en/first-minute.md", ...opening],
+          introduction: Object.keys(bundle).filter((name) => /\bfirst-minute-.*\.opening$/.test(name)),
+          page,
+          lesson: filesOf("lessonActivity", bundle).filter((name) => !html.includes(name) && !page.includes(name)),
         };
         const metas = Object.entries(lists).map(([name, list]) => `<meta name="raftplay-${name}" content="${list.join(" ")}" />`);
         // After the stylesheet, the script would block the parser until that has arrived.
@@ -42,9 +43,9 @@ export function inlineCode(): Plugin {
   };
 }
 
-/** The scripts and styles that lessons need. */
-function lessonFiles(bundle: Rolldown.OutputBundle): string[] {
-  const files = new Set(Object.keys(bundle).filter((name) => /\blessonActivity-.*\.js$/.test(name)));
+/** The scripts and styles that the chunks of a name need. */
+function filesOf(chunk: string, bundle: Rolldown.OutputBundle): string[] {
+  const files = new Set(Object.keys(bundle).filter((name) => name.startsWith(`assets/${chunk}-`) && name.endsWith(".js")));
   for (const name of files) {
     const file = bundle[name];
     if (file.type === "chunk") for (const other of [...file.imports, ...(file.viteMetadata?.importedCss ?? [])]) files.add(other);

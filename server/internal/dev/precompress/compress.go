@@ -52,17 +52,13 @@ func compressAll(site, kept string, withBrotli bool) error {
 	if err != nil {
 		return err
 	}
-	page, err := os.ReadFile(filepath.Join(site, "index.html"))
-	if err != nil {
-		return err
-	}
 	var group errgroup.Group
 	group.SetLimit(runtime.GOMAXPROCS(0))
 	for _, name := range names {
-		later := isLater(name, page)
+		later := filepath.Ext(name) == ".wasm" && !isCore(name)
 		// A second form of the wasm that few visitors load would add 5 MB to the program. gzip is the
 		// one to keep: browsers accept brotli only over https, and `raftplay site` needs gzip.
-		onlyGzip := !withBrotli || later && filepath.Ext(name) == ".wasm"
+		onlyGzip := !withBrotli || later
 		for encoding := range encodings {
 			if encodings[encoding].suffix == ".br" && onlyGzip {
 				continue
@@ -84,6 +80,12 @@ func plainFiles(site string) ([]string, error) {
 		return err
 	})
 	return names, err
+}
+
+// isCore reports whether a file is the simulation, which is the only wasm that every visitor loads.
+func isCore(name string) bool {
+	matches, _ := filepath.Match("raftplay-*.wasm", filepath.Base(name)) // The pattern is valid.
+	return matches
 }
 
 // compressOne writes the compressed file next to the original, unless it is not smaller.

@@ -12,7 +12,7 @@ import { keepFiles } from "../../source/files/keptFiles";
 import { decodeShareLink, ShareLinkError } from "../../source/runs/shareLink";
 import { Simulation } from "../../source/simulation/simulation";
 import { StateViewer } from "../../source/stateViewer";
-import { tabStorage } from "../../source/storage";
+import { hasTabHadRun, tabStorage } from "../../source/storage";
 import { KeptRun } from "../../source/work/keptRun";
 import { onLeaving } from "../../source/work/work";
 import { presenting } from "../session/navigation/presenting.svelte";
@@ -29,9 +29,6 @@ import { openComparison } from "./compare/openComparison";
 
 /** The id of the tab's last run that has no link. An address that names no run leads there. */
 const ownRunKey = "raftplay.ownRun";
-
-/** Versions before 0.5 have the other keys. */
-export const hasTabHadRun = (): boolean => tabStorage.keys().some((key) => /^raftplay\.(ownRun|run|tab)$/.test(key));
 
 class Playground implements Activity {
   readonly ownsRun = true;

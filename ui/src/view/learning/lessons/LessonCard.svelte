@@ -5,7 +5,8 @@
   import { answerOrder } from "../../../lesson/answerOrder";
   import { hasSeveralRight, isForTeachers, rightAnswers } from "../../../lesson/lesson";
   import { decodeName } from "../../../lesson/lessonAddress";
-  import { lookOf, namedIn } from "../../../lesson/stepFocus";
+  import { lookOf } from "../../../lesson/named";
+  import { namedIn } from "../../../lesson/stepFocus";
   import { dialogs } from "../../session/dialogs.svelte";
   import { onScreen } from "../../session/onScreen.svelte";
   import { preferences } from "../../session/preferences.svelte";

@@ -1,7 +1,8 @@
 <!-- A lesson's text, which is Markdown. -->
 <script lang="ts">
   import { linkAddress } from "../../../lesson/lessonAddress";
-  import { linkedWords, linkMentions, nameOf, type LinkedNode } from "../../../lesson/mentions";
+  import { linkedWords, linkMentions, type LinkedNode } from "../../../lesson/mentions";
+  import { nameOf } from "../../../lesson/named";
   import { parseBlocks, parseInline } from "../../../lesson/richText";
   import LessonImage from "./LessonImage.svelte";
   import LinkedWord from "./LinkedWord.svelte";

@@ -1,6 +1,7 @@
 <!-- A sentence about the picture. Pointing at a store or an entry in either highlights it in both. -->
 <script lang="ts">
-  import { linkMentions, nameOf } from "../../../lesson/mentions";
+  import { linkMentions } from "../../../lesson/mentions";
+  import { nameOf } from "../../../lesson/named";
   import LinkedWord from "./LinkedWord.svelte";
 
   const { text }: { text: string } = $props();

@@ -2,6 +2,7 @@
 import { fromCore, t, tn } from "../../../i18n";
 import { isInCourse, lessonsFolder, numberedLessons, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../../lesson/catalog";
 import type { CheckedLesson } from "../../../lesson/checkLesson";
+import { firstMinute } from "../../../lesson/introduction";
 import { answersAfterPress, hasSeveralRight, waitCommand, type Lesson, type Mistake } from "../../../lesson/lesson";
 import { LessonPlayer } from "../../../lesson/lessonPlayer";
 import type { Written } from "../../../lesson/mentions";
@@ -38,9 +39,6 @@ import type { KeptAnswers } from "./keptAnswers.svelte";
 import type { KeptAttempts } from "./keptAttempts.svelte";
 import { loadProgress, saveProgress, type Progress } from "../../../source/lessonProgress";
 import { tabOfStep } from "./stepTab";
-
-/** The lesson that a first visit opens with. */
-export const firstMinute = "first-minute";
 
 const lateMillisMax = 300;
 
@@ -152,7 +150,6 @@ class Learn {
     return player?.lesson.isHomework ? (this.answers?.chosenAt(player.stepIndex) ?? []) : (player?.chosen ?? this.#ticked);
   });
 
-  readonly opening = $derived(this.name === firstMinute && this.origin === "course");
   readonly items = $derived(this.catalog ? [...numberedLessons(this.catalog), ...this.catalog.challenges] : []);
   readonly course = $derived(this.items.filter(isInCourse));
   readonly numbered = $derived(this.course.filter((item) => !this.catalog!.challenges.includes(item)));
@@ -243,9 +240,8 @@ class Learn {
     void this.#begin(lesson, route.step, signal);
   }
 
-  /** The tasks of the first minute lead on by themselves, so it keeps no attempts. Those at a draft's task are only there to become its solution. */
+  /** The attempts at a draft's task are only there to become its solution. */
   async #loadAttempts({ origin, text }: LoadedLesson, signal: AbortSignal): Promise<void> {
-    if (this.opening) return;
     const part = await import("./keptAttempts.svelte").catch(reportMissingPart);
     if (part && !signal.aborted) this.attempts = new part.KeptAttempts(origin === "draft" ? null : text, signal);
   }
@@ -406,7 +402,7 @@ class Learn {
     const first = (player.stepIndex = Math.min(step, lesson.steps.length - 1));
     // The text can be read, and a class can vote, before the cluster is there.
     this.#lacksCluster = !onScreen.hello;
-    if (!this.opening || this.current) this.current = { player };
+    this.current = { player };
     await onScreen.loaded();
     if (signal.aborted || (this.current && this.current.player !== player)) return;
     this.#lacksCluster = false;
@@ -435,8 +431,8 @@ class Learn {
     if (this.current?.player !== player) return;
     if (this.#wasRunning && !player.running && !this.#hurried) this.#endedMillis = performance.now();
     this.#wasRunning = player.running;
-    // A class can vote again, so only its teacher reveals an answer. In the first minute, an answer leads on by itself.
-    if (this.classVote || this.opening) player.answers.clear();
+    // A class can vote again, so only its teacher reveals an answer.
+    if (this.classVote) player.answers.clear();
     const stepBefore = this.#shownStep;
     const hasReturned = this.#hadWandered && !player.wandered;
     this.#hadWandered = player.wandered;
@@ -447,8 +443,8 @@ class Learn {
     queueMicrotask(() => {
       if (this.player !== player) return;
       this.attempts?.update(player);
-      // The first minute only has the commands that it asks for, and the editor's are there to become its script.
-      if (!this.opening && this.origin !== "draft") keepOwnCommands(player, this.attempts?.hasEnded === true, this.about);
+      // The editor's commands are there to become its script.
+      if (this.origin !== "draft") keepOwnCommands(player, this.attempts?.hasEnded === true, this.about);
     });
     this.#recordProgress(player, stepBefore !== player.step);
     if (stepBefore === player.step) return;
@@ -456,18 +452,13 @@ class Learn {
     this.#ticked = [];
     announcer.announce(plainText(parseBlocks(this.#translated.steps[player.stepIndex].text, player.lesson.references)).trim());
     // The steps that the player only passes on its way get no address. It knows its target once this call has returned.
-    queueMicrotask(() => this.player === player && !this.opening && router.update({ ...router.route, step: player.target } as Route));
+    queueMicrotask(() => this.player === player && router.update({ ...router.route, step: player.target } as Route));
   }
 
   /** Only the listed lessons count. One is finished when the reader has come to its end, and has solved its tasks. */
   #recordProgress(player: LessonPlayer, isNewStep: boolean): void {
     const { atEnd, stepIndex, solved, isShown } = player;
-    if (this.origin !== "course") return;
-    if (this.opening) {
-      // Those who have crashed a leader in their first minute have done what the first lesson is about.
-      if (isNewStep && atEnd) this.#remember({ finished: this.items.slice(0, 1).map(({ name }) => name) });
-      return;
-    }
+    if (this.origin !== "course" || this.name === firstMinute) return;
     const { name } = this;
     if (isShown && !this.progress.seen.includes(name)) this.#remember({ seen: [name] });
     if (isNewStep) this.#remember({ at: { name, step: stepIndex } });
@@ -507,7 +498,7 @@ class Learn {
     const isNewStep = stepBefore !== (player?.step ?? null);
     this.#focus.step = player?.step ?? null;
     const replayed = this.#replay?.lesson === player?.lesson ? this.#replay?.step : undefined;
-    this.#focus.panels = player ? panelsAt(player.lesson, replayed ?? player.stepIndex, this.opening) : new Set();
+    this.#focus.panels = player ? panelsAt(player.lesson, replayed ?? player.stepIndex) : new Set();
     this.#focus.named = player ? namedAt(player.lesson, player, this.written) : [];
     this.#focus.typed = player?.step.typed ?? "";
     this.#focus.isAsking = player !== undefined && !player.wandered && player.step.question !== null && !player.chosen;

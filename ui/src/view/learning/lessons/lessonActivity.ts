@@ -3,6 +3,7 @@ import type { Component } from "svelte";
 import { sayError, t, type Wording } from "../../../i18n";
 import { hashText } from "../../../lesson/hashText";
 import { loadIncluded } from "../../../lesson/includeSteps";
+import { firstMinute } from "../../../lesson/introduction";
 import { canonicalName, decodeName, meantName, withoutExtension } from "../../../lesson/lessonAddress";
 import { parseInline, plainText } from "../../../lesson/richText";
 import { lessonRoute, type Route } from "../../../model/navigation/route";
@@ -16,17 +17,14 @@ import type { Place } from "../../session/navigation/router.svelte";
 import type { Activity } from "../../session/activity";
 import { preferences } from "../../session/preferences.svelte";
 import { lessonKey } from "../../session/shell/keyboardShortcuts";
-import FirstMinute from "./FirstMinute.svelte";
-import { fetchLesson, firstMinute, learn, StepFocus, type LoadedLesson } from "./learn.svelte";
+import { fetchLesson, learn, StepFocus, type LoadedLesson } from "./learn.svelte";
 import LessonCard from "./LessonCard.svelte";
 
 export async function findLesson(route: Route & { kind: "learn" }): Promise<Place | Wording> {
   if (route.link) return findLinkedLesson(route, route.link);
   if (route.tool === "check") return findCheck(route);
   const standIn = route.file === undefined ? loadOpening(route.name) : undefined;
-  // The first minute does not wait for the list.
-  const listed = learn.loadCatalog(route.file === undefined ? route.name : "");
-  const problem = route.name === firstMinute ? "" : await listed;
+  const problem = await learn.loadCatalog(route.file === undefined ? route.name : "");
   const name = meantName(route.name, [firstMinute, ...learn.items.map((item) => item.name)]);
   if (route.file !== undefined) {
     const files = (await findFiles(route.file)) ?? [];
@@ -106,10 +104,7 @@ export function lessonActivity(route: Route & { kind: "learn" }, lesson: LoadedL
       return plainText(parseInline(learn.lesson?.title ?? "")) || learn.item?.title || t("Learn");
     },
     get card() {
-      const label = t("Lesson");
-      return route.name === firstMinute
-        ? ({ component: FirstMinute, label, layout: "opening" } as const)
-        : { component: LessonCard, label };
+      return { component: LessonCard, label: t("Lesson") };
     },
     admit: (actions) => learn.player?.admit(...actions) ?? null,
     act: (action, send) => learn.player?.act(action, send) ?? send(),

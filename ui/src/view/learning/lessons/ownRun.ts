@@ -11,10 +11,10 @@ let own: KeptRun | null = null;
 let actionsBefore = 0;
 
 /** Returns the run on the stage, which is not saved yet as it is now. */
-export function ownRunOf(about: Partial<About>, playing = false): KeptRun | null {
+export function ownRunOf(about: Partial<About>): KeptRun | null {
   const run = runs.simulation?.knownPosition?.run;
   if (!run) return null;
-  const whole = { run, seq: 0n, playing };
+  const whole = { run, seq: 0n, playing: false };
   // A command in the past must not replace those that came after it.
   if (!own || !continues(run, own.whole.run)) own = new KeptRun(whole, { givenActions: own?.about.givenActions, ...about });
   [own.whole, own.other] = [whole, runs.other];

@@ -5,10 +5,9 @@ import { learn } from "./learn.svelte";
 import { ownRunOf } from "./ownRun";
 
 export function tryThings(): void {
-  const { opening, player, about } = learn;
-  // In the first minute, every command is the reader's, and time goes on.
-  const kept = ownRunOf({ ...about, givenActions: 0 }, opening);
+  const { player, about } = learn;
+  const kept = ownRunOf({ ...about, givenActions: 0 });
   if (!kept) return;
-  if (opening || player?.wandered) void kept.save(true);
+  if (player?.wandered) void kept.save(true);
   void router.navigate(playground.routeTo(kept));
 }

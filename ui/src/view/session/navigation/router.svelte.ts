@@ -53,7 +53,7 @@ class Router {
   /** The playground that was shown last. */
   playground = $state.raw(ownRun);
   /** The page was opened with an address that names something. */
-  readonly wasLinked = address.hash() !== "";
+  wasLinked = false;
   /** The first place has loaded. */
   hasPlace = $state(false);
   /** Resolves when the place that is loading is there, or was given up. */
@@ -62,9 +62,10 @@ class Router {
   find!: FindPlace;
   #loading = new AbortController();
 
-  /** home: where an address without a hash leads at first. Resolves when the first place has loaded, or was given up. */
-  async start(find: FindPlace, home: Route): Promise<void> {
+  /** Resolves when the first place has loaded, or was given up. */
+  async start(find: FindPlace): Promise<void> {
     this.find = find;
+    this.wasLinked = address.hash() !== "";
     address.onChange(() => {
       const route = withRun(parseRoute(address.hash()));
       const inside = parseInside(address.hash());
@@ -85,7 +86,7 @@ class Router {
       });
     });
     await this.#go(
-      withRun(this.wasLinked ? parseRoute(address.hash()) : home),
+      withRun(this.wasLinked ? parseRoute(address.hash()) : ownRun),
       { led: true, inside: parseInside(address.hash()) },
       this.wasLinked && "replace",
     );
@@ -95,8 +96,6 @@ class Router {
   async navigate(route: Route, options: Options = {}): Promise<string> {
     if (options.led) return this.#go(route, options, "replace");
     if (extensions.isHeld()) return contributions.of("holds")!();
-    // The first minute of a first visit had no address so far.
-    if (this.hasPlace && this.target === this.route) this.stay();
     // A reload leads to the new place from now on. Files get their entry once they have turned out to be a place.
     if (!fileOf(route)) address.set(formatRoute(route), "push", runOf(route));
     return this.#go(route, options, fileOf(route) ? "push" : "replace");

@@ -1,0 +1,54 @@
+<!-- The dare with which the introduction ends, as a notice in the playground. -->
+<script lang="ts" module>
+  import { extensions } from "../../session/extensions";
+  import TwoLeadersDare from "./TwoLeadersDare.svelte";
+
+  let isOpen = $state(false);
+  /** It stays met when one of the leaders steps down. */
+  let isMet = $state(false);
+
+  /** Shows the dare whenever its run is on the stage, until the user dismisses it. */
+  export function offerDare(isRunShown: () => boolean): void {
+    isOpen = true;
+    $effect.root(() => {
+      const isShown = $derived(isOpen && isRunShown());
+      $effect(() => (isShown ? extensions.use({ notice: TwoLeadersDare }) : undefined));
+    });
+  }
+</script>
+
+<script lang="ts">
+  import X from "@lucide/svelte/icons/x";
+  import { t } from "../../../i18n";
+  import { displayRole } from "../../../model/state/members";
+  import { findPeer } from "../../../model/state/regions";
+  import { onScreen } from "../../session/onScreen.svelte";
+
+  $effect(() => {
+    const leaders = onScreen.cluster.stores.filter((store) => displayRole(store, findPeer(store, onScreen.regionId)) === "leader");
+    if (leaders.length > 1) isMet = true;
+  });
+</script>
+
+<div class="notice" role="status">
+  <p>
+    {#if isMet}
+      <b>{t("You have made two leaders.")}</b>
+      {t("Raft allows that in different terms, because the older one can no longer commit a write.")}
+    {:else}
+      <b>{t("Can you make two leaders?")}</b>
+      {t("Hint: a leader that is cut off does not hear of the next election.")}
+    {/if}
+  </p>
+  <button class="quiet" type="button" aria-label={t("Dismiss")} onclick={() => (isOpen = false)}><X aria-hidden="true" /></button>
+</div>
+
+<style>
+  p {
+    flex: 1;
+  }
+
+  button {
+    align-self: start;
+  }
+</style>
