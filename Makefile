@@ -279,7 +279,7 @@ $(modules): ui/package.json ui/package-lock.json
 # Builds ui/$(1) for Node. Vite allows one build at a time by default, but each of these has a folder of its own.
 build_tool = cd ui && node_modules/.bin/vite build --ssr $(1) --outDir $(@D:ui/%=%) --bypass-lock --logLevel warn
 
-# The recorder runs as soon as it is built, so it stands for ui/build/openings.
+# The recorder runs as soon as it is built, so it stands for ui/build/openings and for the other files that it writes.
 $(openings): $(filter $(addprefix ui/,public/lessons% locales/%/first-minute.md tools/gettext/% src/lesson/% src/model/% src/pb/% %/opening.ts %/playbackSpeeds.ts),$(ui_files)) \
 	$(patsubst %,ui/tools/lessons/%.ts,recordOpenings openingRecorder introduction wasmCluster wasmAnalyzer) $(wasm) $(wasm_js) $(given) $(modules)
 	@.ci/need node

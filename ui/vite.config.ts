@@ -37,8 +37,8 @@ function serviceWorker(): Plugin {
       const files = readdirSync(dir, { recursive: true, withFileTypes: true })
         .filter((f) => f.isFile() && !f.name.startsWith(".") && f.name !== fileName)
         .map((f) => join(f.parentPath, f.name).slice(dir.length + 1))
-        // Without a server, there is no class.
-        .filter((name) => !/\bstore-.*\.wasm$/.test(name))
+        // Without a server, there is no class, and only other sites show the preview of a link.
+        .filter((name) => !/\bstore-.*\.wasm$|^preview\.png$/.test(name))
         .sort();
       const hash = createHash("sha256");
       for (const name of files) hash.update(readFileSync(join(dir, name)));

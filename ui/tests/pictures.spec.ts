@@ -116,3 +116,26 @@ test("the docs' picture of a grading", picture, async ({ page }) => {
   await expect(page.getByText("7 hand-ins are judged.")).toBeVisible();
   await save(page, "grading");
 });
+
+test.describe(() => {
+  // Chat programs show this size without cropping it.
+  test.use({ firstVisit: true, colorScheme: "dark", viewport: { width: 1200, height: 630 }, contextOptions: { reducedMotion: "no-preference" } });
+
+  test("the picture in the preview of a link", picture, async ({ page }) => {
+    await page.goto("./");
+    await page.locator("[data-message-id]").first().waitFor();
+    // Time stands still for the page, and the heartbeats stop halfway.
+    await page.waitForFunction(() => {
+      const flights = document.querySelector("main .messages")!.getAnimations({ subtree: true });
+      if (flights.length < 4) return false;
+      const now = performance.now();
+      performance.now = () => now;
+      for (const flight of flights) {
+        flight.pause();
+        flight.currentTime = Number(flight.effect!.getTiming().duration) / 2;
+      }
+      return true;
+    });
+    await page.screenshot({ path: "public/preview.png" });
+  });
+});

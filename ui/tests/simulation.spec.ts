@@ -41,6 +41,10 @@ test("a share link leads to the same event, and its hash is the run's", { tag: "
   await expect(playground.stores.getByRole("listitem", { name: new RegExp(`^${leader}, down`) })).toBeVisible();
   await playground.button("Share").click();
   const hash = page.getByTestId("run-hash");
+  await expect(page.getByRole("dialog").getByRole("textbox").first()).toHaveAccessibleName("Link");
+  await expect(hash).toBeHidden();
+  await page.getByText("Check that two runs are identical").click();
+  await expect(hash).toBeVisible();
   await expect(hash).toHaveText(/^[0-9a-f]{64}$/);
   const field = page.getByRole("textbox", { name: "Link" });
   const linkWithoutNote = await field.inputValue();

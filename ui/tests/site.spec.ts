@@ -70,6 +70,14 @@ test("runs after at most 4 MB, offers nothing that needs a server, and plays les
   expect(host.requests.filter(({ method }) => method !== "GET")).toEqual([]);
 });
 
+test("has the picture that the preview of a link names, as `raftplay serve` has", async ({ page, host, baseURL }) => {
+  for (const url of [host.url, baseURL!]) {
+    const [, picture] = /property="og:image" content="([^"]*)"/.exec(await (await page.request.get(url)).text())!;
+    const png = await (await page.request.get(new URL(picture, url).href)).body();
+    expect([png.readUInt32BE(16), png.readUInt32BE(20)], "its width and height").toEqual([1200, 630]);
+  }
+});
+
 test("checks all of the teacher's lessons, and opens a lesson from a link", async ({ page, host }, { outputDir }) => {
   const broken = "# Broken\n\nYou find out.\n\n```scene\nseed 68\nfrobnicate S9\n```\n\nText.\n";
   writeFileSync(join(outputDir, "lessons", "broken.md"), broken);

@@ -10,7 +10,10 @@ test("a split vote is compared with what could have been, explained, and shown t
   // Two stores ask for votes at the same moment, and nobody wins.
   await playground.open();
   await playground.fromPageMenu("Scenes");
-  await page.getByRole("list", { name: "Scenes" }).getByRole("button", { name: /^Split vote/ }).click();
+  const scenes = page.getByRole("list", { name: "Scenes" }).getByRole("button");
+  await expect(scenes.filter({ hasText: "Two leaders" }).locator("circle.role-leader")).toHaveCount(2);
+  await expect(scenes.filter({ hasNot: page.locator("svg") })).toHaveCount(0);
+  await scenes.filter({ hasText: "Split vote" }).click();
   await expect(playground.sentence).toHaveText("Two stores ask for votes at the same moment.");
   await expect(playground.notices).toContainText("Press Play or Step.");
   const split = "S4 votes for S3 and S5 votes for S2";

@@ -169,7 +169,7 @@ export async function shareRun(page: Page): Promise<string> {
   await new Playground(page).button("Share").click();
   const hash = page.getByTestId("run-hash");
   await expect(hash).toHaveText(/^[0-9a-f]{64}$/);
-  return hash.innerText();
+  return (await hash.textContent())!;
 }
 
 /** The entry of history.raftplay about the crash of its leader. */

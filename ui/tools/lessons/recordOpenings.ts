@@ -1,7 +1,15 @@
-/** Part of the build: records the opening of each lesson that it is given into build/openings, and writes the texts of the introduction. */
+/**
+ * Part of the build: records the opening of each lesson that it is given into build/openings. Beside that folder, it writes the texts of
+ * the introduction and the sketches of the scenes.
+ */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { basename } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { firstMinute } from "../../src/lesson/introduction";
+import { parseCatalog } from "../../src/lesson/catalog";
+import { playScene } from "../../src/lesson/sceneLesson";
+import { sketchKey, sketchOf, type SceneSketch } from "../../src/lesson/sceneSketch";
+import { stateAt } from "../../src/model/eventLog/eventLog";
+import { WasmCluster } from "./wasmCluster";
 import { introductionTexts } from "./introduction";
 import { readLesson, readText } from "./lessonFiles";
 import { OpeningRecorder } from "./openingRecorder";
@@ -19,4 +27,13 @@ for (const file of process.argv.slice(2)) {
   if (basename(file, ".md") === firstMinute)
     writeFileSync(new URL("introduction.json", build), JSON.stringify(introductionTexts(await readText(file))));
 }
+
+const lessonFile = (name: string): string => join(dirname(process.argv[2]), `${name}.md`);
+const cluster = await WasmCluster.start(build);
+const sketches: Record<string, SceneSketch> = {};
+for (const scene of parseCatalog(await readText(lessonFile("README"))).scenes) {
+  const { keySeq } = await playScene(await readLesson(lessonFile(scene.name)), scene, cluster);
+  sketches[sketchKey(scene)] = sketchOf(stateAt(cluster.state.eventLog, keySeq)!);
+}
+writeFileSync(new URL("sketches.json", build), JSON.stringify(sketches));
 process.exit(0);

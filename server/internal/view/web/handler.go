@@ -95,7 +95,7 @@ func NewHandler(files fs.FS, options Options) (*Handler, error) {
 	if options.Recording != nil {
 		mux.Handle("/api/recording", h.forOwnPages(h.serveRecording))
 	}
-	mux.Handle("/", s)
+	mux.Handle("/", h.withLinkPreview(s))
 	if options.Lessons != nil {
 		mux.Handle(lessonsPath, &lessonFolder{files: options.Lessons, site: s})
 	}

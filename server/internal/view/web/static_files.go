@@ -134,9 +134,13 @@ func loadFile(files fs.FS, name string) (*file, error) {
 func newVariant(files fs.FS, name, encoding string) variant {
 	return variant{encoding: encoding, read: sync.OnceValues(func() (content, error) {
 		body, err := fs.ReadFile(files, name)
-		sum := sha256.Sum256(body)
-		return content{etag: `"` + hex.EncodeToString(sum[:12]) + `"`, body: body}, err
+		return newContent(body), err
 	})}
+}
+
+func newContent(body []byte) content {
+	sum := sha256.Sum256(body)
+	return content{etag: `"` + hex.EncodeToString(sum[:12]) + `"`, body: body}
 }
 
 // contentTypes replaces the tables of the operating system, which differ between machines.
@@ -161,7 +165,7 @@ func contentType(name string) string {
 	return cmp.Or(contentTypes[path.Ext(name)], "application/octet-stream")
 }
 
-// ServeHTTP serves one file of the page in the client's preferred encoding.
+// ServeHTTP serves one file of the page.
 func (s site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	name := strings.TrimPrefix(path.Clean(r.URL.Path), "/")
 	if name == "" {
@@ -176,6 +180,11 @@ func (s site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			"that path: in nginx, end the address after proxy_pass with a slash.\n")
 		return
 	}
+	f.ServeHTTP(w, r)
+}
+
+// ServeHTTP serves the file in the client's preferred encoding.
+func (f *file) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	v := negotiateEncoding(f.variants, strings.Join(r.Header.Values("Accept-Encoding"), ","))
 	c, err := v.read()
 	if err != nil {

@@ -242,3 +242,22 @@ func TestTheNameOfTheFolderStaysText(t *testing.T) {
 		t.Errorf("code %d, %q", code, out.String())
 	}
 }
+
+func TestTheSitesAddressCompletesThePreviewOfALink(t *testing.T) {
+	page := builtPage("1")
+	page["index.html"].Data = []byte(`<meta property="og:image" content="./preview.png">`)
+	for address, want := range map[string]string{
+		"":                           "./preview.png",
+		"https://example.org":        "https://example.org/preview.png",
+		`https://example.org/a&"b"/`: "https://example.org/a&amp;&#34;b&#34;/preview.png",
+	} {
+		if got := mustWriteSite(t, page, t.TempDir(), "--url", address)["index.html"]; !strings.Contains(got, `content="`+want+`"`) {
+			t.Errorf("with --url %s, the page is %s, want the picture at %s", address, got, want)
+		}
+	}
+	for _, address := range []string{"example.org", "https://", "https://example.org/#learn"} {
+		if code, stderr := runSite(t, page, t.TempDir(), "--url", address); code == cli.ExitFine || !strings.Contains(stderr, "--url must be") {
+			t.Errorf("--url %s: code %d, %s", address, code, stderr)
+		}
+	}
+}

@@ -101,7 +101,9 @@
   {:else if part === "data"}
     <div class="part"><ExportData /></div>
   {:else}
-    <p>
+    <CopyField label={partNames.link} text={link} action={t("Copy link")} isPrimary />
+    {#if error}<p class="bad" role="alert">{error}</p>{/if}
+    <p class="muted">
       {t("The link contains the seed, the configuration and all your actions. Everyone who opens it sees exactly the same run up to this event.")}
     </p>
     <label for="share-note">{t("Note (optional)")}</label>
@@ -114,14 +116,6 @@
       bind:value={note}
       oninput={() => run && void share(withNote(run, note))}
     />
-    <CopyField label={partNames.link} text={link} action={t("Copy link")} isPrimary />
-    {#if error}<p class="bad" role="alert">{error}</p>{/if}
-    <dl>
-      <dt class="muted">{t("Hash of the run")}</dt>
-      <dd class="mono" data-testid="run-hash">{hash || "…"}</dd>
-      <dt class="muted">{t("Actions")}</dt>
-      <dd class="mono">{run?.actions.length ?? 0}</dd>
-    </dl>
     <div class="button-row">
       <button class="btn" type="button" disabled={!run} onclick={save}>{t("Export run")}</button>
       <label class="btn file">
@@ -132,7 +126,16 @@
         <button class="btn" type="button" disabled={!run} onclick={makeLesson}>{t("Make a lesson")}</button>
       {/if}
     </div>
-    <p class="muted"><Rich message={msg("Runs with the same hash are identical. <code>raftplay sim run --actions FILE</code> prints the hash of an exported run.")} /></p>
+    <details>
+      <summary>{t("Check that two runs are identical")}</summary>
+      <dl>
+        <dt class="muted">{t("Hash of the run")}</dt>
+        <dd class="mono" data-testid="run-hash">{hash || "…"}</dd>
+        <dt class="muted">{t("Actions")}</dt>
+        <dd class="mono">{run?.actions.length ?? 0}</dd>
+      </dl>
+      <p class="muted"><Rich message={msg("Runs with the same hash are identical. <code>raftplay sim run --actions FILE</code> prints the hash of an exported run.")} /></p>
+    </details>
   {/if}
 </Dialog>
 
@@ -180,7 +183,14 @@
     background: var(--hover);
   }
 
+  summary {
+    width: fit-content;
+    color: var(--muted);
+    cursor: pointer;
+  }
+
   dl {
+    margin-block: 0.6rem;
     display: grid;
     grid-template-columns: 8.5rem 1fr;
     row-gap: 0.3rem;

@@ -5,13 +5,20 @@
   import { loadIncluded } from "../../../lesson/includeSteps";
   import { parseLesson } from "../../../lesson/parseLesson";
   import { playScene } from "../../../lesson/sceneLesson";
+  import { sketchKey, type SceneSketch } from "../../../lesson/sceneSketch";
   import { withUnseenSimulation } from "../../../lesson/unseenSimulation";
   import { joinSentences } from "../../../model/words/format";
   import { loadAdvice } from "../../../source/staticSite";
+  import ScenePicture from "../../pictures/ScenePicture.svelte";
   import { dialogs } from "../../session/dialogs.svelte";
   import { onScreen } from "../../session/onScreen.svelte";
   import Dialog from "../../widgets/Dialog.svelte";
   import { openScene } from "./openScene.svelte";
+
+  /** A teacher's scenes have none. */
+  const [sketches] = Object.values(
+    import.meta.glob<Partial<Record<string, SceneSketch>>>("../../../../build/sketches.json", { import: "default", eager: true }),
+  );
 
   let list = $state.raw<Catalog | null>(null);
   const scenes = $derived(list ? translateCatalog(list).scenes : []);
@@ -61,8 +68,10 @@
   <!-- svelte-ignore a11y_no_redundant_roles -->
   <ul role="list" aria-label={t("Scenes")}>
     {#each scenes as scene (scene)}
+      {const sketch = $derived(sketches[sketchKey(scene)])}
       <li>
         <button type="button" disabled={chosen !== null} aria-busy={chosen === scene} onclick={() => void start(scene)}>
+          <span class="picture">{#if sketch}<ScenePicture {...sketch} />{/if}</span>
           <b>{scene.title}</b>
           <span class="muted">{scene.note}</span>
         </button>
@@ -78,6 +87,8 @@
 
   li button {
     display: grid;
+    grid-template: auto 1fr / min(9.5rem, 34%) 1fr;
+    column-gap: 0.8rem;
     width: 100%;
     padding: 0.45rem 0.6rem;
     border-radius: 0.5rem;
@@ -87,6 +98,12 @@
   li button:hover:not(:disabled),
   [aria-busy="true"] {
     background: var(--hover);
+  }
+
+  .picture {
+    display: grid;
+    grid-row: span 2;
+    align-content: start;
   }
 
   b {
