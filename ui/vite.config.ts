@@ -59,11 +59,12 @@ function courseHashes(): string[] {
 /** Each also gets what its modules import, unless an earlier one has that. */
 const chunkGroups = [
   { name: "first", tags: ["$initial" as const], test: (id: string) => !/\/(index\.html|src\/(main|serviceWorker)\.ts)$/.test(id) },
-  { name: "page", test: /src\/page\.ts$/ },
+  // The sentence above the stage needs the tokenizer, and no other part of the commands.
+  { name: "page", test: /src\/(page|model\/command\/tokenizer)\.ts$/ },
   { name: "commands", test: /src\/model\/command\/(commandLine|commandActions|conditions)\.ts$|\/CommandMenu\.svelte$/ },
   { name: "timeTravel", test: /src\/source\/simulation\/timeTravel\.ts$/ },
   // As files of their own, these would be smaller than their headers and their loss in compression.
-  { name: "small", test: /\/(termColour|inputMethod|storeLogs|keptFiles|chosenFiles|plantedBugs|unseenSimulation|openFiles|answerOrder|paperSettings|openComparison|hashText|lessonProgress|offeredCommands)\.ts$/ },
+  { name: "small", test: /\/(termColour|inputMethod|storeLogs|keptFiles|chosenFiles|plantedBugs|unseenSimulation|openFiles|answerOrder|paperSettings|openComparison|hashText|lessonProgress)\.ts$/ },
 ];
 
 /** These tests call vi.mock. */

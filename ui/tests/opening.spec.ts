@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import type { Page, Route } from "@playwright/test";
 import { firstMinute, firstVisit, visitBytesMax } from "../bench/firstVisit.mjs";
+import { whileTimePasses } from "./clock";
 import { playIntroduction } from "./introduction";
 import { expect, test, violations } from "./playground";
 
@@ -41,7 +42,7 @@ test.describe("the introduction", () => {
     const dare = page.getByRole("status").filter({ hasText: "two leaders" });
     await expect(dare).toContainText("Can you make two leaders?");
     await playground.order("partition S3");
-    await expect(dare).toContainText("You have made two leaders.");
+    await whileTimePasses(page, () => expect(dare).toContainText("You have made two leaders."));
     await expect(page.getByRole("button", { name: /on the stage.*leader/ })).toHaveCount(2);
     await dare.getByRole("button", { name: "Dismiss" }).click();
     await expect(dare).toHaveCount(0);
@@ -67,7 +68,10 @@ test.describe("the introduction", () => {
     await page.getByRole("button", { name: "Crash S1" }).waitFor();
     await page.evaluate(() => {
       const clipboardData = new DataTransfer();
-      clipboardData.setData("text", `{"level":"warn","ts":"2026-04-07T09:00:01.000Z","msg":"rejected connection","error":"tls: x509: certificate has expired"}`);
+      clipboardData.setData(
+        "text",
+        `{"level":"warn","ts":"2026-04-07T09:00:01.000Z","msg":"rejected connection","error":"tls: x509: certificate has expired"}`,
+      );
       document.body.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true }));
     });
     await expect(page.getByRole("region", { name: "What the logs show" })).toContainText("certificate");
@@ -90,7 +94,7 @@ test.describe("the introduction", () => {
         await page.waitForFunction(() => !document.querySelector("[data-message-id]"));
       }
       await playIntroduction(page);
-      const ofClient = "You put get city Kyoto Lima ok from after ms no answer yet waiting for";
+      const ofClient = "You put get city Kyoto Lima ok from after ms µs no answer yet waiting for";
       const explained = `leader follower candidate down voted vote votes of needs ${ofClient}`.split(" ");
       expect([...words]).toContain("candidate");
       expect([...words].filter((word) => !explained.includes(word))).toEqual([]);

@@ -119,7 +119,12 @@ test("the docs' picture of a grading", picture, async ({ page }) => {
 
 test.describe(() => {
   // Chat programs show this size without cropping it.
-  test.use({ firstVisit: true, colorScheme: "dark", viewport: { width: 1200, height: 630 }, contextOptions: { reducedMotion: "no-preference" } });
+  test.use({
+    firstVisit: true,
+    colorScheme: "dark",
+    viewport: { width: 1200, height: 630 },
+    contextOptions: { reducedMotion: "no-preference" },
+  });
 
   test("the picture in the preview of a link", picture, async ({ page }) => {
     await page.goto("./");

@@ -1,4 +1,4 @@
-/** What the small picture of a scene shows. The build makes one of each scene's key moment (tools/lessons/recordOpenings.ts). */
+/** What the small picture of a scene shows. The build makes one for each scene (tools/lessons/recordOpenings.ts). */
 import { linkState } from "../model/state/linkState";
 import { displayRole, type DisplayRole } from "../model/state/members";
 import { findPeer } from "../model/state/regions";
@@ -22,7 +22,15 @@ export const sketchColumns = 8;
 
 export const sketchKey = ({ name, step }: CatalogItem): string => `${name}#${step}`;
 
-export function sketchOf({ stores, config }: Cluster): SceneSketch {
+/** A scene is known by its key moment, unless it opens with logs that disagree: by then, these may have been repaired. */
+export function sketchScene(opening: Cluster, keyMoment: Cluster): SceneSketch {
+  const sketch = sketchOf(opening);
+  const entries = sketch.stores.flatMap((store) => store.entries);
+  const disagree = entries.some((a) => entries.some((b) => a.column === b.column && a.term !== b.term));
+  return disagree ? sketch : sketchOf(keyMoment);
+}
+
+function sketchOf({ stores, config }: Cluster): SceneSketch {
   const peers = stores.map((store) => findPeer(store, 1));
   const firstIndex = Math.max(sketchColumns, ...peers.map((peer) => peer?.lastIndex ?? 0)) - sketchColumns + 1;
   const isOpen = (a: number, b: number): boolean => stores[a].up && !linkState(config, stores[a].id, stores[b].id).cut;

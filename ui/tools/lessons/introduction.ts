@@ -25,7 +25,8 @@ function stepOf({ line, text, button, question, task, typed }: Step, lesson: Les
   const words = (markdown: string): Words => linkMentions(parseInline(markdown), writtenInLesson(lesson));
   const storeIn = (markdown: string): number => namedIn([markdown], lesson, []).find((thing) => thing.kind === "store")?.storeId ?? 0;
   const [headline, detail = "", ...others] = text.split("\n\n");
-  if (task || typed || others.length > 0) throw new Error(`line ${line} of the introduction: a step has no task, and at most two paragraphs`);
+  if (task || typed || others.length > 0)
+    throw new Error(`line ${line} of the introduction: a step has no task, and at most two paragraphs`);
   return {
     headline: words(headline),
     detail: words(detail),

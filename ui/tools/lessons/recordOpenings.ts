@@ -7,7 +7,7 @@ import { basename, dirname, join } from "node:path";
 import { firstMinute } from "../../src/lesson/introduction";
 import { parseCatalog } from "../../src/lesson/catalog";
 import { playScene } from "../../src/lesson/sceneLesson";
-import { sketchKey, sketchOf, type SceneSketch } from "../../src/lesson/sceneSketch";
+import { sketchKey, sketchScene, type SceneSketch } from "../../src/lesson/sceneSketch";
 import { stateAt } from "../../src/model/eventLog/eventLog";
 import { WasmCluster } from "./wasmCluster";
 import { introductionTexts } from "./introduction";
@@ -32,8 +32,10 @@ const lessonFile = (name: string): string => join(dirname(process.argv[2]), `${n
 const cluster = await WasmCluster.start(build);
 const sketches: Record<string, SceneSketch> = {};
 for (const scene of parseCatalog(await readText(lessonFile("README"))).scenes) {
-  const { keySeq } = await playScene(await readLesson(lessonFile(scene.name)), scene, cluster);
-  sketches[sketchKey(scene)] = sketchOf(stateAt(cluster.state.eventLog, keySeq)!);
+  const { run, keySeq } = await playScene(await readLesson(lessonFile(scene.name)), scene, cluster);
+  const keyMoment = stateAt(cluster.state.eventLog, keySeq)!;
+  await cluster.send({ case: "reset", value: { run, restorePosition: true } });
+  sketches[sketchKey(scene)] = sketchScene(cluster.state.cluster, keyMoment);
 }
 writeFileSync(new URL("sketches.json", build), JSON.stringify(sketches));
 process.exit(0);

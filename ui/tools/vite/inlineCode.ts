@@ -36,8 +36,12 @@ export function inlineCode(): Plugin {
           lesson: filesOf("lessonActivity", bundle).filter((name) => !html.includes(name) && !page.includes(name)),
         };
         const metas = Object.entries(lists).map(([name, list]) => `<meta name="raftplay-${name}" content="${list.join(" ")}" />`);
+        // The first request gets the connection that is open already, which saves a round trip. That should be the largest file.
+        const [largest] = /<link rel="modulepreload"[^>]*\/first-[^>]*>/.exec(html)!;
         // After the stylesheet, the script would block the parser until that has arrived.
-        return html.replace("<style>", () => [...metas, `<script>${script}</script>`, "<style>"].join("\n    "));
+        return html
+          .replace(largest, "")
+          .replace("<style>", () => [largest, ...metas, `<script>${script}</script>`, "<style>"].join("\n    "));
       },
     },
   };

@@ -39,12 +39,14 @@ const RecordingAddress = "/#recording/served"
 // Handler serves the page, the websocket, metrics and health checks. It has to be closed, either directly or by the Server
 // that uses it.
 type Handler struct {
-	options     Options
-	limits      Limits
-	log         *slog.Logger
-	origins     *originPolicy
-	proxies     trustedProxies
-	csp         *contentSecurityPolicy
+	options Options
+	limits  Limits
+	log     *slog.Logger
+	origins *originPolicy
+	proxies trustedProxies
+	csp     *contentSecurityPolicy
+	// assetCSP lacks the hashes of the page's inline code, which would add a kilobyte to each of its many small files.
+	assetCSP    *contentSecurityPolicy
 	wrongTokens *addressLimiter
 	upgrades    *addressLimiter
 	warnings    *addressLimiter // by cause
@@ -73,6 +75,9 @@ func NewHandler(files fs.FS, options Options) (*Handler, error) {
 		}
 	}
 	if h.csp, err = newContentSecurityPolicy(s.inlineSources(), options.AllowConnect, options.AllowEmbed); err != nil {
+		return nil, err
+	}
+	if h.assetCSP, err = newContentSecurityPolicy("", options.AllowConnect, options.AllowEmbed); err != nil {
 		return nil, err
 	}
 	h.warnings = newWarningLimiter()
@@ -124,7 +129,11 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for name, value := range headersAlways {
 		w.Header().Set(name, value)
 	}
-	w.Header().Set("Content-Security-Policy", h.csp.header(r.Host))
+	csp := h.csp
+	if strings.HasPrefix(r.URL.Path, "/"+hashedFolder) {
+		csp = h.assetCSP
+	}
+	w.Header().Set("Content-Security-Policy", csp.header(r.Host))
 	if strings.HasPrefix(r.URL.Path, "//") {
 		// A proxy has replaced /raft in /raft/ by a slash. The mux would redirect to a path without /raft.
 		r = r.Clone(r.Context())

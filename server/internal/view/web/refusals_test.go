@@ -104,14 +104,20 @@ func TestNoRedirectLosesThePathOfAProxy(t *testing.T) {
 	}
 }
 
-func TestThePolicyAllowsTheInlineCodeThatThePageLists(t *testing.T) {
+func TestThePolicyAllowsTheInlineCodeThatThePageListsButNotInAssets(t *testing.T) {
 	files := fstest.MapFS{indexFile: {Data: []byte(`<meta name="raftplay-inline" content="'sha256-a' 'sha256-b'" />`)}}
 	h, err := NewHandler(files, Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = "script-src 'self' 'wasm-unsafe-eval' 'sha256-a' 'sha256-b'; style-src 'self' 'sha256-a' 'sha256-b';"
-	if policy := h.csp.header("localhost"); !strings.Contains(policy, want) {
-		t.Errorf("the policy is %q", policy)
+	for path, want := range map[string]string{
+		"/":            "script-src 'self' 'wasm-unsafe-eval' 'sha256-a' 'sha256-b'; style-src 'self' 'sha256-a' 'sha256-b';",
+		"/assets/a.js": "script-src 'self' 'wasm-unsafe-eval'; style-src 'self';",
+	} {
+		recorder := newRecorder()
+		h.ServeHTTP(recorder, newRequest(t, path, "localhost"))
+		if policy := recorder.Header().Get("Content-Security-Policy"); !strings.Contains(policy, want) {
+			t.Errorf("the policy for %s is %q", path, policy)
+		}
 	}
 }

@@ -23,7 +23,10 @@ export function readRecordedLesson(exchanges: readonly Exchange[]): RecordedLess
   let run!: Run;
   let state = noSessionState;
   let seen: SessionState[] = [];
-  for (const { command: { command }, frames } of exchanges) {
+  for (const {
+    command: { command },
+    frames,
+  } of exchanges) {
     for (const bytes of frames) {
       const frame = fromBinary(FrameSchema, bytes);
       state = applyFrame(state, frame, command.case === "reset");

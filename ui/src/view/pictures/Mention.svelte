@@ -70,11 +70,7 @@
 {#if look}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex (the focus highlights the counterpart, and a role would interrupt the sentence) -->
   <span
-    class={[
-      plain ? "plain" : thing.kind,
-      role && `role-${role}`,
-      { committed: committed && !hidesCommits, highlighted },
-    ]}
+    class={[plain ? "plain" : thing.kind, role && `role-${role}`, { committed: committed && !hidesCommits, highlighted }]}
     style:--tint={term ? termColour(term) : undefined}
     data-mention={nameOf(thing)}
     translate={thing.kind === "entry" ? undefined : "no"}

@@ -23,7 +23,15 @@
     {const y = $derived(31 + (at - stores.length / 2) * rowHeight)}
     <circle class="role-{role}" cx={places[at].x} cy={places[at].y} r="6" />
     {#each entries as { column, term, isCommitted } (column)}
-      <rect class={{ committed: isCommitted }} style:color={termColour(term)} x={65 + column * cellWidth} {y} width={cellWidth - 2.5} height={rowHeight - 3} rx="1" />
+      <rect
+        class={{ committed: isCommitted }}
+        style:color={termColour(term)}
+        x={65 + column * cellWidth}
+        {y}
+        width={cellWidth - 2.5}
+        height={rowHeight - 3}
+        rx="1"
+      />
     {/each}
   {/each}
 </svg>

@@ -37,7 +37,7 @@
   const [byLanguage] = Object.values(
     import.meta.glob<Record<string, IntroductionTexts>>("../../../../build/introduction.json", { import: "default", eager: true }),
   );
-  const { title, steps } = byLanguage[catalog().tag];
+  const { title, steps } = byLanguage[catalog().tag] ?? byLanguage.en;
   const touch = matchMedia("(pointer: coarse)").matches;
   const sliceMillis = Number(sliceMicros) / 1000;
   const nothing = (): void => {};
@@ -56,7 +56,12 @@
   /** The first step is one round of heartbeats, which repeats until the reader goes on. */
   const repeats = $derived(stepIndex === 0 && !preferences.reducedMotion);
   const isRunning = $derived(stepIndex > 0 && slices < states.length - 1);
-  const shown = $derived(repeats ? states[slices % (states.length - 1)] : isRunning ? states[slices] : states.at(-1)!);
+  const shown = $derived.by(() => {
+    if (!repeats) return isRunning ? states[slices] : states.at(-1)!;
+    // The very first picture has heartbeats on their way.
+    const first = states.findIndex(({ cluster }) => cluster.messages.length > 0);
+    return states[(first + slices) % (states.length - 1)];
+  });
   const status = $derived(shown.status!);
   const cluster = $derived(withoutDisks(shown.cluster));
   const region = $derived(listRegions(cluster)[0]);
@@ -147,7 +152,7 @@
 
 <div class="introduction">
   <header>
-    <p><b translate="no">raftplay</b> <span class="muted">{t("A playground for the Raft consensus algorithm")}</span></p>
+    <p><b translate="no">raftplay</b> <span class="muted">{t("A playground for Raft consensus")}</span></p>
     <button class="as-link" type="button" onclick={() => leave({ route: ownRun })}>{t("Skip")}</button>
   </header>
   <section aria-label={t("Lesson")}>
@@ -167,11 +172,20 @@
     </p>
     <div class="button-row">
       {#if isAtEnd && !isRunning}
-        <button class="btn primary" type="button" onclick={() => leave({ route: ownRun, dare: { run: recorded.run, origin: title } })} {@attach focus}>{t("Let me try things")}</button>
+        <button
+          class="btn primary"
+          type="button"
+          onclick={() => leave({ route: ownRun, dare: { run: recorded.run, origin: title } })}
+          {@attach focus}
+        >
+          {t("Let me try things")}
+        </button>
         <button class="btn" type="button" onclick={() => leave({ route: lessonRoute(followingLesson) })}>{t("Why does that work?")}</button>
         <button class="btn" type="button" onclick={() => leave({ route: lessonRoute() })}>{t("I know Raft")}</button>
       {:else if !isRunning && !question}
-        <button class="btn primary" type="button" onclick={() => goOn()} {@attach focus}>{step.button || tc("next step of a lesson", "Next")}</button>
+        <button class="btn primary" type="button" onclick={() => goOn()} {@attach focus}>
+          {step.button || tc("next step of a lesson", "Next")}
+        </button>
       {/if}
     </div>
   </section>
