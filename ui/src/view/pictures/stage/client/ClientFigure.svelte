@@ -118,6 +118,8 @@
     return listed;
   }
 
+  /** The card's name has the words that are in view, and its tooltip has all commands. */
+  const shownEarlier = $derived(lines.filter(({ kind }) => kind === "earlier").map(({ text }) => text));
   const height = $derived(room.beside ? Math.max(cardHeightMin, lines[lines.length - 1].y + 10) : room.height);
 
   const curve = $derived(curveTo(storeId));
@@ -171,7 +173,7 @@
     class="card"
     role={onselect ? "button" : "img"}
     tabindex={onselect ? 0 : undefined}
-    aria-label={t("Client on the stage: {facts}", { facts: joinFacts([title, command, answer, note, ...earlierTexts]) })}
+    aria-label={t("Client on the stage: {facts}", { facts: joinFacts([title, command, answer, note, ...shownEarlier]) })}
     transform="translate({room.x} {top})"
     onclick={onselect}
     onkeydown={(event) => (event.key === "Enter" || event.key === " ") && (event.preventDefault(), onselect?.())}
