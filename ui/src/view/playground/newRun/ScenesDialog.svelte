@@ -1,18 +1,13 @@
 <!-- Opens a run just before something interesting happens. -->
 <script lang="ts">
   import { t } from "../../../i18n";
-  import { lessonsFolder, parseCatalog, translateCatalog, type Catalog, type CatalogItem } from "../../../lesson/catalog";
-  import { loadIncluded } from "../../../lesson/includeSteps";
-  import { parseLesson } from "../../../lesson/parseLesson";
-  import { playScene } from "../../../lesson/sceneLesson";
+  import { translateCatalog, type Catalog, type CatalogItem } from "../../../lesson/catalog";
   import { sketchKey, type SceneSketch } from "../../../lesson/sceneSketch";
-  import { withUnseenSimulation } from "../../../lesson/unseenSimulation";
-  import { joinSentences } from "../../../model/words/format";
-  import { loadAdvice } from "../../../source/staticSite";
   import ScenePicture from "../../pictures/ScenePicture.svelte";
   import { dialogs } from "../../session/dialogs.svelte";
   import { onScreen } from "../../session/onScreen.svelte";
   import Dialog from "../../widgets/Dialog.svelte";
+  import { loadCatalog, loadScene, sceneFailure } from "./loadScene";
   import { openScene } from "./openScene.svelte";
 
   /** A teacher's scenes have none. */
@@ -27,21 +22,15 @@
   let error = $state("");
 
   $effect(() => {
-    if (dialogs.scenes && !list) void attempt(async () => (list = parseCatalog(await load("README"))));
+    if (dialogs.scenes && !list) void attempt(async () => (list = await loadCatalog()));
   });
-
-  async function load(name: string): Promise<string> {
-    const response = await fetch(`${lessonsFolder}${name}.md`);
-    if (!response.ok) throw new Error(`status ${response.status}`);
-    return response.text();
-  }
 
   async function attempt(work: () => Promise<unknown>): Promise<void> {
     error = "";
     try {
       await work();
     } catch {
-      error = joinSentences([t("The scene could not be loaded."), loadAdvice()]);
+      error = sceneFailure();
     }
   }
 
@@ -49,10 +38,7 @@
     chosen = scene;
     const { signal } = onScreen;
     await attempt(async () => {
-      const text = await load(scene.name);
-      await loadIncluded(text, async (name) => ({ text: await load(name) }));
-      const lesson = parseLesson(text);
-      const played = await withUnseenSimulation((cluster) => playScene(lesson, scene, cluster), signal);
+      const played = await loadScene(scene, signal);
       if (!dialogs.scenes || signal.aborted) return;
       dialogs.scenes = false;
       const { title, note } = list!.scenes[scenes.indexOf(scene)] ?? scene;
