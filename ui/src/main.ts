@@ -3,7 +3,6 @@ import { mount, unmount } from "svelte";
 import "./theme.css";
 import "./elements.css";
 import { chooseLanguage } from "./i18n/choice";
-import { formatRoute } from "./model/navigation/route";
 import { keepSecretsOverReloads } from "./source/secrets";
 import { loadFirstMinute, type RecordedLesson } from "./source/simulation/recordedLesson";
 import { hasTabHadRun } from "./source/storage";
@@ -24,10 +23,8 @@ async function findIntroduction(): Promise<RecordedLesson | null> {
   if (address.hash() || address.embedded || address.presents() || !isFirstVisit() || hasTabHadRun()) return null;
   const tooLate = new Promise<null>((resolve) => setTimeout(resolve, classMillisMax, null));
   const [recorded, classes] = await Promise.all([loadFirstMinute().catch(() => null), Promise.race([serverClasses(), tooLate])]);
-  if (!classes?.isOpen) return recorded;
-  // Somebody who opens the page for the first time during a class has come to join it.
-  address.set(formatRoute({ kind: "join", code: "" }), "replace");
-  return null;
+  // Somebody who opens the page for the first time during a class has come to join it, and the page asks for its code.
+  return classes?.isOpen ? null : recorded;
 }
 
 /** Resolves when the reader leaves it, and the page is there to take its place. */

@@ -9,7 +9,7 @@ import { loadWasm } from "./source/simulation/loadWasm";
 import { KeptRun } from "./source/work/keptRun";
 import { saveWorkWhenLeaving } from "./source/work/work";
 import type { Exit } from "./view/learning/introduction/Introduction.svelte";
-import { offerDare } from "./view/learning/introduction/TwoLeadersDare.svelte";
+import { offerDare } from "./view/learning/introduction/offerDare.svelte";
 import { playground } from "./view/playground/playground.svelte";
 import { contributions } from "./view/session/contributions.svelte";
 import { language } from "./view/session/language.svelte";

@@ -17,7 +17,7 @@ const untranslated: readonly RegExp[] = [
   // Commands and conditions inside descriptions.
   /\b(put city \w+|get city|all stores have applied entry 1|S\d has applied entry 2)\b/g,
   // Keys, values and workloads.
-  /\b(city|Kyoto|Oslo|registers|counters|sets|bank)\b/g,
+  /\b(city|Kyoto|Lima|Oslo|registers|counters|sets|bank)\b/g,
   // Units, file formats and names.
   /\b(ms|[KMG]iB|PNG|SVG|GIF|CSV|JSON|Mermaid|raftplay|\d-dev|m\d\.log)\b/g,
   // The identifiers of messages, and the code of a class.

@@ -111,7 +111,7 @@ test.describe(() => {
 
 test.describe("a page that cannot start", () => {
   // Browsers report these failures in the console.
-  test.use({ expectedErrors: /MIME type|Failed to load resource|Access to .* at 'file:|no luck/ });
+  test.use({ expectedErrors: /MIME type|Failed to load resource|Access to .* at 'file:|no luck|dynamically imported module/ });
   const explanation = (page: Page) => page.getByRole("main").filter({ hasText: "raftplay cannot start" });
   const entry = /assets\/index-.*\.js$/;
 
@@ -119,14 +119,15 @@ test.describe("a page that cannot start", () => {
     await page.route("**/*.wasm*", (route) => route.abort());
     const failures = [
       [entry, { contentType: "text/plain", body: "0" }, /sends .*index-.*js as text\/plain.* as text\/javascript/],
-      [/assets\/page-.*\.css$/, { contentType: "text/plain", body: "0" }, /sends .*css as text\/plain.* as text\/css/],
+      [/assets\/first-.*\.css$/, { contentType: "text/plain", body: "0" }, /sends .*css as text\/plain.* as text\/css/],
       [/assets\/page-.*\.js$/, { status: 404 }, /does not send .*page-.*js \(status 404\)/],
       [entry, { contentType: "text/javascript", body: "throw new Error('no luck')" }, /script has failed .*no luck/],
     ] as const;
     for (const [file, response, sentence] of failures) {
       await page.route(file, (route) => route.fulfill(response));
       for (const url of response === failures[0][1] ? [host.url, baseURL!] : [host.url]) {
-        await page.goto(url);
+        // With ?present, even a first visit needs the whole page at once.
+        await page.goto(`${url}?present`);
         await expect(explanation(page)).toContainText(sentence);
         await expect(explanation(page)).toHaveCSS("position", "fixed");
       }

@@ -162,7 +162,7 @@
         {t("Loading…")}
       {:else if question}
         {@render say(step.headline)}
-        {touch ? t("Tap one of them.") : t("Click one of them, or press its number.")}
+        <span>{touch ? t("Tap one of them.") : t("Click one of them, or press its number.")}</span>
       {:else if answer}
         <b class={answer.right ? "good" : "bad"}>{answer.right ? t("Your answer is right.") : t("Your answer is wrong.")}</b>
         {@render say(answer.feedback)}

@@ -1,20 +1,7 @@
 <!-- The dare with which the introduction ends, as a notice in the playground. -->
 <script lang="ts" module>
-  import { extensions } from "../../session/extensions";
-  import TwoLeadersDare from "./TwoLeadersDare.svelte";
-
-  let isOpen = $state(false);
   /** It stays met when one of the leaders steps down. */
-  let isMet = $state(false);
-
-  /** Shows the dare whenever its run is on the stage, until the user dismisses it. */
-  export function offerDare(isRunShown: () => boolean): void {
-    isOpen = true;
-    $effect.root(() => {
-      const isShown = $derived(isOpen && isRunShown());
-      $effect(() => (isShown ? extensions.use({ notice: TwoLeadersDare }) : undefined));
-    });
-  }
+  export const dare = $state({ isDismissed: false, isMet: false });
 </script>
 
 <script lang="ts">
@@ -26,13 +13,13 @@
 
   $effect(() => {
     const leaders = onScreen.cluster.stores.filter((store) => displayRole(store, findPeer(store, onScreen.regionId)) === "leader");
-    if (leaders.length > 1) isMet = true;
+    if (leaders.length > 1) dare.isMet = true;
   });
 </script>
 
 <div class="notice" role="status">
   <p>
-    {#if isMet}
+    {#if dare.isMet}
       <b>{t("You have made two leaders.")}</b>
       {t("Raft allows that in different terms, because the older one can no longer commit a write.")}
     {:else}
@@ -40,7 +27,7 @@
       {t("Hint: a leader that is cut off does not hear of the next election.")}
     {/if}
   </p>
-  <button class="quiet" type="button" aria-label={t("Dismiss")} onclick={() => (isOpen = false)}><X aria-hidden="true" /></button>
+  <button class="quiet" type="button" aria-label={t("Dismiss")} onclick={() => (dare.isDismissed = true)}><X aria-hidden="true" /></button>
 </div>
 
 <style>
