@@ -120,6 +120,12 @@ export function say(message: Message | string): string {
   return typeof message === "string" ? message : fill(...translateMessage(message));
 }
 
+/** A title or note in the list of lessons, in the page's language. What a teacher has added stays as it is written. */
+export function translateListed(text: string): string {
+  const { list } = catalog();
+  return (Object.hasOwn(list, text) && list[text]) || text;
+}
+
 /** Makes a getter of each field that is a function, so that a table is built once and its texts still follow the language. */
 export function lazyTexts<Fields extends object>(fields: Fields): { readonly [Name in keyof Fields]: Read<Fields[Name]> } {
   const table = { ...fields };

@@ -1,5 +1,5 @@
 /** The list of lessons, challenges and scenes, as README.md in the lessons' folder has it. */
-import { catalog } from "../i18n";
+import { translateListed } from "../i18n";
 import { linkedLesson } from "./lessonAddress";
 import { visibleLines } from "./markdown";
 import { parseBlocks, plainText, type RichElement, type RichNode } from "./richText";
@@ -78,12 +78,6 @@ export function listedTexts(list: Catalog): LessonText[] {
   const texts: LessonText[] = [];
   mapTexts(list, (text, kind) => (texts.push({ kind, text }), text));
   return texts;
-}
-
-/** A title or note of the list in the page's language. What a teacher has added stays as it is written. */
-export function translateListed(text: string): string {
-  const { list } = catalog();
-  return (Object.hasOwn(list, text) && list[text]) || text;
 }
 
 export const translateCatalog = (list: Catalog): Catalog => mapTexts(list, translateListed);

@@ -92,9 +92,10 @@
     [stepIndex, slices, answer] = [stepIndex + 1, 0, given];
   }
 
-  function pick(storeId: number): void {
+  function pick(storeId: number): boolean {
     const given = question?.answers.find((each) => each.storeId === storeId);
     if (given || (!isRunning && storeId === step.buttonStoreId)) goOn(given);
+    return true;
   }
 
   function onkeydown({ key, ctrlKey, metaKey, altKey }: KeyboardEvent): void {
@@ -203,7 +204,8 @@
       can={() => false}
       showsDetails={false}
       isAsking
-      onpick={pick}
+      onlyPicks
+      {pick}
       onhover={(what) => (hovered = what)}
       onselect={nothing}
       onaction={nothing}

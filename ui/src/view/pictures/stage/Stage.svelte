@@ -132,6 +132,8 @@
     overlay?: Component<{ curves: LinkCurves; placements: ReadonlyMap<number, Point>; edge: number }>;
     /** On a slide, figures are closer together, and only stores are controls. A click opens this menu. */
     onSlide?: { menuOf(storeId: number): readonly MenuItem[] };
+    /** In the introduction, there are no menus or tooltips, and messages have no labels. */
+    onlyPicks?: boolean;
   }
   let {
     cluster,
@@ -180,9 +182,12 @@
     hasChangesInTitle = false,
     overlay: Overlay,
     onSlide,
+    onlyPicks = false,
   }: Props = $props();
 
   const id = $props.id();
+  /** Only stores are controls. */
+  const isPassive = $derived(onlyPicks || onSlide !== undefined);
   const focus = $derived(stageFocus(pointsAt, named, trace));
 
   // Size and layout. Larger text enlarges the whole drawing.
@@ -267,7 +272,7 @@
     labeller.label({
       ...{ cluster, regionId, nowMicros, eventLog, geometry, voterSets, notes, owners, countsTicks, violatingStores },
       ...{ playing, speedPpm, isFast, reducedMotion, isSampled, isAsking, isGuided },
-      messages: messages.filter((m) => !heldLayout.hidden.has(m.id)),
+      messages: onlyPicks ? [] : messages.filter((m) => !heldLayout.hidden.has(m.id)),
       shareOf,
       queues: heldLayout.more,
       isAboutMessages: pointsAt.some(({ kind }) => kind === "messages"),
@@ -304,6 +309,7 @@
 
   let menu: ReturnType<typeof StageMenu> | undefined = $state();
   const openMenu = (of: Selection, title: string, x: number, y: number): void => {
+    if (onlyPicks) return onclickFigure(of, title);
     onmenu(of);
     // Nothing can be done to another program, and nothing more be asked about it.
     if (!stores[0]?.inferred) menu?.open(of, title, { x, y });
@@ -315,7 +321,7 @@
     onmenu(of);
     menu?.openBrief(of, title);
   }
-  const allowsTooltip = $derived(!menu?.isOpen() && !onSlide && !(hidesCommits && pointed.kind === "store"));
+  const allowsTooltip = $derived(!menu?.isOpen() && !isPassive && !(hidesCommits && pointed.kind === "store"));
 
   const followCommand = () => client.operation && onselect({ kind: "operation", id: client.operation.id });
 
@@ -364,7 +370,7 @@
         {isUp}
         {isMember}
         {isAcross}
-        passive={onSlide !== undefined}
+        passive={isPassive}
         {curves}
         {selection}
         highlighted={hoveredMessage ? curveOf(hoveredMessage) : null}
@@ -413,7 +419,7 @@
       />
     {/if}
   </svg>
-  <div class="messages" inert={onSlide !== undefined} style:transform={zoom === 1 ? null : `scale(${zoom})`}>
+  <div class="messages" inert={isPassive} style:transform={zoom === 1 ? null : `scale(${zoom})`}>
     <MessageLayer
       {focus}
       {cluster}
@@ -429,7 +435,7 @@
       {scale}
       {reducedMotion}
       {playing}
-      passive={onSlide !== undefined}
+      passive={isPassive}
       {selection}
       {hovered}
       stage={element}

@@ -1,5 +1,5 @@
 /** The caption of the instant that the page shows. */
-import { translateListed } from "../../../lesson/catalog";
+import { translateListed } from "../../../i18n";
 import type { Part } from "../../../lesson/lesson";
 import { eventAt, firstSeq, lastSeq } from "../../../model/eventLog/eventLog";
 import { eventSentence } from "../../../model/words/describe/events";
