@@ -49,14 +49,12 @@
     <PresentLayout />
   {:else if arrangement.layout === "listing"}
     <ActivityCard element="main" />
+  {:else if arrangement.layout === "waiting"}
+    <main><CoreProgress /></main>
   {:else}
-    <ActivityCard isPlain={arrangement.layout === "opening"} />
-    {#if arrangement.awaitsLesson}
-      <main><CoreProgress /></main>
-    {:else}
-      <!-- What these panes remember belongs to one activity. -->
-      {#key activity}<RunPanes />{/key}
-    {/if}
+    <ActivityCard />
+    <!-- What these panes remember belongs to one activity. -->
+    {#key activity}<RunPanes />{/key}
   {/if}
 </div>
 

@@ -167,8 +167,8 @@ export interface ActivityTraits extends Contribution {
   /** It shows a lesson, so that is what the user shares. */
   readonly lesson?: "played" | "edited";
   readonly pauseConditions?: Readonly<Pick<PauseConditions, "list" | "lastMet">>;
-  /** On the left of the stage. layout: it is alone on the page, alone with the stage, or wider than usual. */
-  readonly card?: { readonly component: Component; readonly label: string; readonly layout?: "alone" | "opening" | "wide" };
+  /** On the left of the stage. layout: it is alone on the page, or wider than usual. */
+  readonly card?: { readonly component: Component; readonly label: string; readonly layout?: "alone" | "wide" };
   /** The first tab of the panel. */
   readonly explanation?: Component;
   readonly storeDetails?: Component<{ storeId: number }>;

@@ -6,27 +6,25 @@
   interface Props {
     /** main: there is nothing else on the page. */
     element?: "section" | "main";
-    /** It has no panel around it. */
-    isPlain?: boolean;
   }
-  const { element = "section", isPlain = false }: Props = $props();
+  const { element = "section" }: Props = $props();
 
   const card = $derived(contributions.activity.card);
 </script>
 
 {#if card}
-  <svelte:element this={element} class={["card", { panel: !isPlain }]} aria-label={card.label} bind:offsetHeight={arrangement.cardHeight}>
+  <svelte:element this={element} class="card" aria-label={card.label} bind:offsetHeight={arrangement.cardHeight}>
     <card.component />
   </svelte:element>
 {/if}
 
 <style>
-  .panel {
+  .card {
     background: var(--panel);
   }
 
   /* It scrolls by itself, and never makes the page longer. */
-  :global(.columns) > .panel {
+  :global(.columns) > .card {
     border-right: 1px solid var(--line);
     contain: size;
   }

@@ -23,8 +23,6 @@
 
   const { activity, focus } = $derived(contributions);
   const overlay = $derived(activity.overlay as ComponentProps<typeof Stage>["overlay"]);
-  /** The first minute shows no last step, which would point away from its one instruction, in words that it has not explained. */
-  const eventLog = $derived(arrangement.layout === "opening" ? null : onScreen.eventLog);
 
   /** "Partition…" opens its tool on this stage, whichever runs are chosen. */
   function partition(action: Action, beganOnStage: boolean): void {
@@ -33,7 +31,7 @@
 
   const canAct = $derived([Capability.CRASH_STORES, Capability.CHANGE_LINKS, Capability.CONTROL_MESSAGES].some(onScreen.can));
   /** In a step of a lesson that takes no commands, a click only selects. */
-  const offersActions = $derived(canAct && arrangement.layout !== "opening" && contributions.shows("commands"));
+  const offersActions = $derived(canAct && contributions.shows("commands"));
 
   /** A panel that is open beside the stage follows the selection. A message is stopped, or it would arrive before the user has chosen. */
   function selectForMenu(of: Selection): void {
@@ -47,7 +45,7 @@
   cluster={onScreen.cluster}
   regionId={onScreen.regionId}
   region={onScreen.region}
-  {eventLog}
+  eventLog={onScreen.eventLog}
   nowMicros={onScreen.nowMicros}
   selection={sharedSelection.selected}
   onselect={selectOnStage}

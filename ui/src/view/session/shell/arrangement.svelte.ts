@@ -9,10 +9,10 @@ import { preferences } from "../preferences.svelte";
 import { isSmallScreen } from "../../widgets/smallScreen";
 
 /**
- * playground: all panes, for any cluster. lesson: a card beside them. opening: a card above the
- * stage. listing: a card alone.
+ * playground: all panes, for any cluster. lesson: a card beside them. waiting: nothing yet.
+ * listing: a card alone.
  */
-type LayoutName = "playground" | "lesson" | "opening" | "listing" | "present";
+type LayoutName = "playground" | "lesson" | "waiting" | "listing" | "present";
 
 /**
  * columns: the logs and the panel are beside the stage. sheets: they open in its place. stacked:
@@ -27,13 +27,11 @@ const lowWindow = new MediaQuery("(max-height: 520px) and (min-width: 560px)");
 const tallWindow = new MediaQuery("(min-height: 940px)");
 
 class Arrangement {
-  /** The page was opened at a lesson, so the playground’s panels would only flash up. */
-  readonly awaitsLesson: boolean = $derived(!router.hasPlace && router.target.kind === "learn");
-
   readonly layout: LayoutName = $derived.by(() => {
     const { card } = contributions.activity;
     if (presenting.isOn) return "present";
-    if (this.awaitsLesson || card?.layout === "opening") return "opening";
+    // The page was opened at a lesson, so the playground’s panels would only flash up.
+    if (!router.hasPlace && router.target.kind === "learn") return "waiting";
     if (!card) return "playground";
     return card.layout === "alone" ? "listing" : "lesson";
   });
@@ -45,7 +43,7 @@ class Arrangement {
     return this.layout !== "playground" || contributions.of("follows") ? "stacked" : "sheets";
   });
 
-  readonly hasTopBar: boolean = $derived(!address.embedded && this.layout !== "opening");
+  readonly hasTopBar: boolean = $derived(!address.embedded && this.layout !== "waiting");
 
   readonly hasPanel: boolean = $derived(panels.tab !== undefined && (this.layout === "playground" || this.layout === "lesson"));
 
