@@ -58,7 +58,7 @@ for (const stores of [3, 5, 9]) {
       // Each condition differs from the one before, whose pause the page still names.
       await playground.until(`${millis}.${action % 10} ms pass`);
       await language.selectOption(action % 2 === 0 ? "en" : "zh-CN", { force: true });
-      await expect(page.locator("html")).toHaveAttribute("lang", action % 2 === 0 ? "en" : "zh-CN", { force: true });
+      await expect(page.locator("html")).toHaveAttribute("lang", action % 2 === 0 ? "en" : "zh-CN");
       for (const size of [phone, dice.pick(laptops)]) {
         await page.setViewportSize(size);
         const problems = await page.evaluate(stageProblems, size !== phone && stores <= 5);
