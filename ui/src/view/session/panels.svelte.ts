@@ -15,7 +15,7 @@ export type Reference = "legend" | "commands";
 
 class Panels {
   /** null: none, so the panel is folded if it can be. */
-  #wanted = $state<Tab | null>(null);
+  #wanted = $state<Tab | null>(preferences.tab);
   /** What closing the details returns to. */
   #before: Tab | null = null;
   reference = $state<Reference | null>(null);
@@ -54,14 +54,15 @@ class Panels {
   /** People come to a lesson, a live cluster or a recording for what its panel shows, so only the playground folds it. */
   readonly canFold: boolean = $derived.by(() => {
     const { ownsRun, card, title } = contributions.activity;
-    return (ownsRun === true || title === "") && !card;
+    const awaitsPlace = title === "";
+    return (ownsRun === true || awaitsPlace) && !card;
   });
 
   readonly isFolded: boolean = $derived(this.canFold && this.#wanted === null);
 
   /** Called when the page has gone to another place. */
   reset(): void {
-    this.#before = null;
+    this.#before = preferences.tab && "events";
     eventList.closeFilter();
     const { ownsRun, explanation, card } = contributions.activity;
     this.select(ownsRun ? preferences.tab : "events");

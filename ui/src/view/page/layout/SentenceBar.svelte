@@ -38,7 +38,8 @@
         <X aria-hidden="true" />{t("Close")}
       </button>
     {:else}
-      {#if !arrangement.hasSheets}
+      <!-- A phone has it in its menu, unless the page is embedded. -->
+      {#if !arrangement.hasSheets || !arrangement.hasTopBar}
         <button
           class="quiet"
           type="button"
