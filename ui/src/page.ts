@@ -15,6 +15,7 @@ import { contributions } from "./view/session/contributions.svelte";
 import { language } from "./view/session/language.svelte";
 import { address } from "./view/session/navigation/address";
 import { notices } from "./view/session/notices.svelte";
+import { openDropped } from "./view/session/shell/controls.svelte";
 import { whenIdle } from "./view/widgets/whenIdle";
 
 let restLoaded: Promise<unknown> | undefined;
@@ -41,12 +42,13 @@ export async function start(target: HTMLElement, lacksLanguage: boolean): Promis
 }
 
 /** Opens the place for which the reader has left the introduction. The browser's Back leads to the introduction as a lesson. */
-export async function startAfter({ route, dare, pasted }: Exit, target: HTMLElement, lacksLanguage: boolean): Promise<void> {
+export async function startAfter({ route, dare, pasted, dropped }: Exit, target: HTMLElement, lacksLanguage: boolean): Promise<void> {
   const kept = dare && new KeptRun({ run: dare.run, seq: 0n, playing: true }, { origin: dare.origin, givenActions: 0 });
   void kept?.save(true);
   address.set(formatRoute(lessonRoute(firstMinute)), "replace");
   address.set(formatRoute(route), "push", kept?.id);
   await start(target, lacksLanguage);
   if (kept) offerDare(() => contributions.activity === playground && playground.kept?.id === kept.id);
+  if (dropped) openDropped(dropped);
   if (pasted) dispatchEvent(Object.defineProperty(new Event("paste"), "clipboardData", { value: pasted }));
 }

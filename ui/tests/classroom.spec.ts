@@ -198,7 +198,7 @@ test("a class follows logs and a lesson that its teacher has opened", async ({ d
   await expect(change(student)).toBeHidden();
   await button(teacher, "Show it to the class").click();
   for (const page of [teacher, student]) await expect(change(page)).toContainText("m2 took over from m1");
-  const at = (page: Page, event: number) => expect(page.getByText(`event ${event} of 53`)).toBeAttached();
+  const at = (page: Page, event: number) => expect(page.getByText(`event ${event} of 53`)).toBeVisible();
   await button(teacher, "More controls").click();
   await button(teacher, "First event").click();
   for (const page of [teacher, student]) await at(page, 1);

@@ -56,7 +56,7 @@ for (const [width, height, controlsMax] of [
 
     for (const name of ["S2", "S3"]) await playground.atStore(name, "Cut off");
     await playground.atStore("S2", "Reconnect");
-    await page.getByRole("button", { name: /\bS3\b.* Repair$/ }).click();
+    await page.getByRole("button", { name: /^S3 is cut off from the others Repair$/ }).click();
     await expect(page.getByRole("button", { name: /Repair$|Heal all$/ })).toHaveCount(0);
     await expect(playground.panel).toBeHidden();
 
@@ -75,6 +75,18 @@ test("after a click on a store, the keys still work", async ({ playground, page 
   await expect(page.getByRole("menu")).toBeHidden();
   await playground.stage.getByRole("button", { name: /^S3 on the stage/ }).dblclick();
   await expect(page.getByRole("region", { name: "Inside S3" })).toBeVisible();
+});
+
+test("in a comparison, a click on a store acts on that stage", async ({ playground, page }) => {
+  await playground.open();
+  await playground.elect();
+  await playground.fromPageMenu("Try both");
+  const stores = page.getByRole("button", { name: /^S2 on the stage/ });
+  await expect(stores).toHaveCount(2);
+  await stores.last().click();
+  await page.getByRole("menuitem", { name: "Crash" }).click();
+  await expect(stores.last()).toHaveAccessibleName(/down/);
+  await expect(stores.first()).toHaveAccessibleName(/follower/);
 });
 
 test("what the user has opened or closed stays so at the next visit", async ({ playground, page }) => {
@@ -102,13 +114,16 @@ test("the search finds actions, panels, scenes and lessons by their description"
     ["add a learner", /^add learner S6/],
     ["compare two runs side by side", /^Try both/],
     ["split the network", /^Partition…/],
-    ["linearizability", /^Clients/],
+    ["linearizable history", /^Check linearizability/],
+    ["member with no vote", /^add learner/],
+    ["turn off prevote", /^Pre-vote/],
+    ["crash the leader", /^Crash \(S1\)/],
     ["export a gif", /^Share/],
     ["kill", /^crash S/],
     ["projector", /^Present/],
     ["split vote", /^Split vote\s*Scene/],
     ["explain logs", /^Explain logs/],
-    ["pause s4", /^Pause\s*S4/],
+    ["pause s4", /^Pause \(S4\)/],
     ["why must a vote be saved", /Lessons/],
   ] as const) {
     await page.getByRole("combobox", { name: /^Search for/ }).fill(words);
@@ -130,7 +145,7 @@ test("what the search has found is carried out, by keyboard alone", async ({ pla
     await page.keyboard.press("Enter");
   };
   await playground.command.blur();
-  await take("crash S4", /^Crash\s*S4/);
+  await take("crash S4", /^Crash \(S4\)/);
   await playground.store(/^S4, down/).waitFor({ state: "attached" });
   await take("add learner S6", /^add learner S6/);
   await expect(playground.command).toBeFocused();

@@ -255,7 +255,7 @@ test("reconnects when its connection is closed", async ({ playground, page }) =>
   await expect(playground.badge("Reconnecting…")).toBeVisible();
   await expect(playground.sentence.getByText(/trying again in \d+ s/)).toBeVisible();
   await playground.send("put lost nowhere");
-  await expect(page.getByText(/not connected, so nothing was sent/)).toBeVisible();
+  await expect(page.getByRole("alert").getByText(/not connected, so nothing was sent/)).toBeVisible();
   refused = false;
   await expect(playground.badge("Live · operator")).toBeVisible();
   await playground.ask("put again here", "ok");

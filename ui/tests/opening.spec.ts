@@ -41,8 +41,10 @@ test.describe("the introduction", () => {
     await playground.button("Let me try things").click();
     const dare = page.getByRole("status").filter({ hasText: "two leaders" });
     await expect(dare).toContainText("Can you make two leaders?");
-    await playground.order("partition S3");
-    await whileTimePasses(page, () => expect(dare).toContainText("You have made two leaders."));
+    // There, a tap folds it away.
+    await page.setViewportSize({ width: 390, height: 664 });
+    await playground.atStore("S3", "Cut off");
+    await whileTimePasses(page, () => expect(page.getByText("You have made two leaders.")).toBeInViewport());
     await expect(page.getByRole("button", { name: /on the stage.*leader/ })).toHaveCount(2);
     await dare.getByRole("button", { name: "Dismiss" }).click();
     await expect(dare).toHaveCount(0);

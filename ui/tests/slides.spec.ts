@@ -61,7 +61,7 @@ for (const { language, viewport } of screens) {
       for (const [at, title] of [...scenes.entries()].filter(([, title]) => chosen.includes(title))) {
         await page.getByRole("button", { name: /^(Scenes|场景)$/ }).click();
         const scene = page.getByRole("dialog").getByRole("listitem").nth(at);
-        const note = await scene.locator("span").innerText();
+        const note = await scene.locator("span").last().innerText();
         await scene.click();
         await page.getByRole("heading", { name: note }).waitFor();
         for (let click = 0; click <= clicksMax; click++) {

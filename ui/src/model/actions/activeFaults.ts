@@ -2,7 +2,7 @@
 import { create } from "@bufbuild/protobuf";
 import { t, tc, tn } from "../../i18n";
 import { HoldReason } from "../../pb/sessionpb/v1/event_pb";
-import { CrashMoment, DiskFault, NetworkSchema } from "../../pb/sessionpb/v1/fault_pb";
+import { CrashMoment, DiskFault, NetworkSchema, PartitionKind } from "../../pb/sessionpb/v1/fault_pb";
 import { skewMicros } from "../state/clock";
 import { describeScheduledCrash, describeStoreClock, describeDiskFault, describeDisk, describeFilter, describeNetwork, describePartition, linkLabel } from "../words/describe/faults";
 import { formatPercent, fromCoreWithNames, storeName } from "../words/describe/names";
@@ -78,7 +78,10 @@ function linkFaults(cluster: Cluster): Fault[] {
   const cuts = links.filter((l) => l.cut);
   const partition = findPartition(links, cluster.stores.map((s) => s.id));
   if (partition && cuts.length > 2) {
-    faults.push(linkFault("split", capitalize(describePartition(partition)), cuts, (l) => ({ ...l, cut: false })));
+    const isInTwo = partition.kind === PartitionKind.SYMMETRIC && partition.sides.length === 2;
+    const [alone] = (isInTwo && partition.sides.find((side) => side.length === 1)) || [];
+    const description = alone ? t("{store} is cut off from the others", { store: storeName(alone) }) : capitalize(describePartition(partition));
+    faults.push(linkFault("split", description, cuts, (l) => ({ ...l, cut: false })));
   } else {
     for (const link of cuts) {
       const back = cuts.find((l) => l.from === link.to && l.to === link.from);

@@ -85,7 +85,7 @@ const unsupportedReasons: Partial<Record<Capability, Message>> = {
   [Capability.BALANCE]: msg("regions cannot be balanced here"),
   [Capability.CHANGE_REGIONS]: msg("regions cannot be changed here"),
   [Capability.CHANGE_LINKS]: msg("links cannot be cut here"),
-  [Capability.FAIL_DISKS]: msg("disk faults cannot be caused here"),
+  [Capability.FAIL_DISKS]: msg("disks cannot be made to fail here"),
   [Capability.PAUSE_STORES]: msg("stores cannot be paused here"),
   [Capability.CHANGE_CLOCKS]: msg("clocks cannot be changed here"),
   [Capability.WORKLOADS]: msg("workload clients are not available here"),

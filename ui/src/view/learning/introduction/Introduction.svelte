@@ -5,6 +5,7 @@
 <script lang="ts" module>
   import type { Route } from "../../../model/navigation/route";
   import type { Run } from "../../../pb/sessionpb/v1/run_pb";
+  import type { Dropped } from "../../../source/files/chosenFiles";
 
   /** Where the reader goes on. */
   export interface Exit {
@@ -13,6 +14,7 @@
     readonly dare?: { readonly run: Run; readonly origin: string };
     /** What they have pasted, which may be a log. */
     readonly pasted?: DataTransfer;
+    readonly dropped?: readonly Dropped[];
   }
 </script>
 
@@ -23,6 +25,7 @@
   import { isSameSelection, noSelection, type Selection } from "../../../model/navigation/selection";
   import { listRegions } from "../../../model/state/regions";
   import type { Cluster } from "../../../model/state/state";
+  import { listDropped } from "../../../source/files/dropped";
   import { loadProgress, saveProgress } from "../../../source/lessonProgress";
   import { millisPerUpdate, showUpdate, whenVisible } from "../../../source/pageUpdates";
   import { sliceMicros } from "../../../source/simulation/opening";
@@ -65,6 +68,8 @@
   const status = $derived(shown.status!);
   const cluster = $derived(withoutDisks(shown.cluster));
   const region = $derived(listRegions(cluster)[0]);
+  /** A step that tells how a command ends waits for that. */
+  const told = $derived(isRunning && !step.question && !answer ? steps[stepIndex - 1] : step);
   const question = $derived(isRunning ? undefined : step.question);
 
   $effect(() => {
@@ -117,17 +122,17 @@
   }
 
   /** The playground takes the files. */
-  function ondragover(event: DragEvent): void {
-    if (!event.dataTransfer?.types.includes("Files")) return;
+  function ondrop(event: DragEvent): void {
     event.preventDefault();
-    if (!isLeaving) leave({ route: ownRun });
+    const dropped = listDropped(event);
+    if (dropped.length > 0) leave({ route: ownRun, dropped });
   }
 
   /** The way on has the focus, so that Enter is enough. */
   const focus = (button: HTMLElement): void => takeFocus(button, { preventScroll: true });
 </script>
 
-<svelte:window {onkeydown} {onpaste} {ondragover} ondrop={(event) => event.preventDefault()} />
+<svelte:window {onkeydown} {onpaste} ondragover={(event) => event.preventDefault()} {ondrop} />
 
 {#snippet say(words: Words)}
   <!-- A word gets a new element in each step, so that it never reads a node of another kind. -->
@@ -157,7 +162,7 @@
     <button class="as-link" type="button" onclick={() => leave({ route: ownRun })}>{t("Skip")}</button>
   </header>
   <section aria-label={t("Lesson")}>
-    <h1 aria-live="polite">{@render say(question?.text ?? step.headline)}</h1>
+    <h1 aria-live="polite">{@render say(question?.text ?? told.headline)}</h1>
     <p class="muted" role="status">
       {#if isLeaving}
         {t("Loading…")}
@@ -168,7 +173,7 @@
         <b class={answer.right ? "good" : "bad"}>{answer.right ? t("Your answer is right.") : t("Your answer is wrong.")}</b>
         {@render say(answer.feedback)}
       {:else}
-        {@render say(step.detail)}
+        {@render say(told.detail)}
       {/if}
     </p>
     <div class="button-row">

@@ -10,10 +10,14 @@
   import { displayRole } from "../../../model/state/members";
   import { findPeer } from "../../../model/state/regions";
   import { onScreen } from "../../session/onScreen.svelte";
+  import { noticeRoom } from "../../session/shell/noticeRoom.svelte";
 
   $effect(() => {
     const leaders = onScreen.cluster.stores.filter((store) => displayRole(store, findPeer(store, onScreen.regionId)) === "leader");
-    if (leaders.length > 1) dare.isMet = true;
+    if (leaders.length < 2 || dare.isMet) return;
+    dare.isMet = true;
+    // On a phone, the dare has folded into a bell by now.
+    noticeRoom.isFolded = false;
   });
 </script>
 
@@ -21,13 +25,15 @@
   <p>
     {#if dare.isMet}
       <b>{t("You have made two leaders.")}</b>
-      {t("Raft allows that in different terms, because the older one can no longer commit a write.")}
+      {t("That is safe: a majority has moved on to the newer one, so the older one cannot confirm a new write.")}
     {:else}
       <b>{t("Can you make two leaders?")}</b>
       {t("Hint: a leader that is cut off does not hear of the next election.")}
     {/if}
   </p>
-  <button class="quiet" type="button" aria-label={t("Dismiss")} onclick={() => (dare.isDismissed = true)}><X aria-hidden="true" /></button>
+  <button class="quiet" type="button" aria-label={t("Dismiss")} onclick={() => (dare.isDismissed = true)}>
+    <X aria-hidden="true" />
+  </button>
 </div>
 
 <style>

@@ -3,7 +3,7 @@
   import { flushSync, untrack } from "svelte";
   import { t, tn } from "../../../i18n";
   import type { Catalog } from "../../../lesson/catalog";
-  import { joinFacts, joinSentences } from "../../../model/words/format";
+  import { joinSentences, withRemark } from "../../../model/words/format";
   import { loadAdvice } from "../../../source/staticSite";
   import { loadCatalog } from "../../playground/newRun/loadScene";
   import { dialogs } from "../../session/dialogs.svelte";
@@ -37,7 +37,7 @@
   function find(text: string, listed: Catalog | null): PageEntry[] {
     const { selected } = sharedSelection;
     const first = storeName(selected.kind === "store" ? selected.id : (onScreen.region?.leader?.storeId ?? 0));
-    const isFirst = ({ isOfStore, place }: PageEntry): number => Number(!isOfStore || place === first);
+    const isFirst = ({ role, place }: PageEntry): number => Number(role === undefined || place === first);
     const entries = listEntries(listed).toSorted((a, b) => isFirst(b) - isFirst(a));
     return (text.trim() ? rankEntries(entries, text) : entries).slice(0, foundMax);
   }
@@ -48,15 +48,17 @@
     return dialogs.search ? untrack(() => find(text, listed)) : [];
   });
 
+  const titleOf = ({ name, place, role }: PageEntry): string => withRemark(name, role === undefined ? "" : place);
+
   function take(listed: PageEntry | undefined): void {
     if (!listed || listed.refusal) return;
     // Its action is made for the present instant.
-    const isSame = ({ name, place, detail, isOfStore }: PageEntry): boolean =>
-      name === listed.name && place === listed.place && (isOfStore === true || detail === listed.detail);
+    const isSame = ({ name, place, detail, role }: PageEntry): boolean =>
+      name === listed.name && place === listed.place && (role !== undefined || detail === listed.detail);
     const entry = listEntries(catalog).find(isSame) ?? listed;
     // A closing dialog takes the focus back to where it was, so it must be gone before the entry moves the focus.
     flushSync(() => (dialogs.search = false));
-    if (entry.action ?? entry.changesCluster) confirmIfReal(joinFacts([entry.name, entry.place]), entry.detail, () => choose(entry));
+    if (entry.action ?? entry.changesCluster) confirmIfReal(titleOf(entry), entry.detail, () => choose(entry));
     else choose(entry);
   }
 
@@ -96,8 +98,8 @@
         <!-- The field has the keys. -->
         <!-- svelte-ignore a11y_click_events_have_key_events -->
         <li id="{id}-{at}" role="option" aria-selected={at === active} aria-disabled={entry.refusal !== ""} onclick={() => take(entry)}>
-          <b class={{ mono: entry.isCode }} translate={entry.isCode ? "no" : "yes"}>{entry.name}</b>
-          <span class="muted place">{entry.place}</span>
+          <b class={{ mono: entry.isCode }} translate={entry.isCode ? "no" : "yes"}>{titleOf(entry)}</b>
+          <span class="muted place">{entry.role ?? entry.place}</span>
           <span class="muted detail">{entry.refusal ? t("Not now: {refusal}", { refusal: entry.refusal }) : entry.detail}</span>
         </li>
       {/each}

@@ -10,8 +10,8 @@ export interface Entry {
   readonly keywords?: string;
   /** Why it is not possible now; empty if it is. */
   readonly refusal: string;
-  /** `place` is the name of a store, and other stores have the same entry. */
-  readonly isOfStore?: boolean;
+  /** Set if `place` is a store, and other stores have the same entry: the word for its role. */
+  readonly role?: string;
   /** It is one of many, so it comes after the controls that match as well. */
   readonly isMinor?: boolean;
   readonly isCode?: boolean;
@@ -22,29 +22,38 @@ const segmenter = new Intl.Segmenter(undefined, { granularity: "word" });
 const wordsOf = (text: string): string[] =>
   [...segmenter.segment(text.normalize("NFKC").toLowerCase())].flatMap(({ segment, isWordLike }) => (isWordLike ? segment : []));
 
-const fillers: ReadonlySet<string> = new Set("a an the of to in on for and or is it its i my me do how want with that".split(" "));
-/** So "lessons" finds "lesson", and "slows" finds "slow". */
-const singular = (word: string): string => word.replace(/(?<=\w\w[^s])s$/, "");
+/** "pre-vote" is also the one word "prevote". */
+const termsOf = (text: string): string[] => [
+  ...wordsOf(text),
+  ...(text.toLowerCase().match(/[a-z]+-[a-z]+/g) ?? []).map((pair) => pair.replace("-", "")),
+];
 
-/** Of the entries of stores, only those of one store are found: the one that the query names, or else the first in `entries` that allows it. */
+const fillers: ReadonlySet<string> = new Set("a an the of to in on for and or is it its i my me do how want with that".split(" "));
+/** So "lessons" finds "lesson", and "linearizable" finds "linearizability". */
+const stem = (word: string): string => word.replace(/(?<=\w\w[^s])s$/, "").slice(0, 8);
+
+/** Of the entries of stores, only those of one store are found: the one that the query names by its name or role, or else the first in `entries` that allows it. */
 export function rankEntries<Found extends Entry>(entries: readonly Found[], query: string): Found[] {
   const words = wordsOf(query);
-  const named = entries.find(({ isOfStore, place }) => isOfStore && words.includes(place.toLowerCase()))?.place;
-  const ofStores = entries.filter(({ isOfStore, place }) => isOfStore && place === (named ?? place));
+  const stores = entries.filter(({ role }) => role !== undefined);
+  const isTyped = (word = ""): boolean => words.includes(word.toLowerCase());
+  const named = stores.find(({ place }) => isTyped(place)) ?? stores.find(({ role }) => isTyped(role));
+  const ofStores = stores.filter(({ place }) => place === (named?.place ?? place));
   const isChosen = (entry: Found): boolean => {
     const same = ofStores.filter(({ name }) => name === entry.name);
     return entry === (same.find(({ refusal }) => !refusal) ?? same.at(0));
   };
-  const searched = entries.filter((entry) => !entry.isOfStore || isChosen(entry));
+  const searched = entries.filter((entry) => entry.role === undefined || isChosen(entry));
 
   const index = new MiniSearch<Entry & { id: number }>({
     fields: ["name", "keywords", "detail", "place"],
-    tokenize: wordsOf,
-    processTerm: (word) => (fillers.has(word) ? null : singular(word)),
+    tokenize: termsOf,
+    processTerm: (word) => (fillers.has(word) ? null : stem(word)),
   });
   index.addAll(searched.map((entry, id) => ({ ...entry, id })));
-  const wholeNames = [words, words.filter((word) => word !== named?.toLowerCase())].map((some) => some.join());
-  const isWholeName = ({ name }: Entry): boolean => wholeNames.includes(wordsOf(name).join());
+  const aboutStore = [named?.place.toLowerCase(), named?.role?.toLowerCase()];
+  const isWholeName = ({ name, role }: Entry): boolean =>
+    wordsOf(name).join() === words.filter((word) => role === undefined || !(aboutStore.includes(word) || fillers.has(word))).join();
   const weight = (entry: Entry): number => (isWholeName(entry) ? 100 : 1) * (entry.isMinor || entry.refusal ? 0.3 : entry.isCode ? 0.7 : 1);
   const results = index.search(query, {
     boost: { name: 3, keywords: 2 },

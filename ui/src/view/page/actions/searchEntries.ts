@@ -7,7 +7,7 @@ import { commandManual } from "../../../model/command/help";
 import { nextStoreId } from "../../../model/command/limits";
 import { menuActions } from "../../../model/command/menus";
 import { lessonRoute, type Route } from "../../../model/navigation/route";
-import { storeName } from "../../../model/words/describe/names";
+import { storeName, storeRoleLabel } from "../../../model/words/describe";
 import { bugGroups, bugDescriptions, isExamChange } from "../../../model/words/describe/plantedBugs";
 import { ruleGroups } from "../../../model/words/rules/figure2";
 import { Capability } from "../../../pb/sessionpb/v1/session_pb";
@@ -47,6 +47,7 @@ function topBarItems(): MenuItem[] {
   const share = t("a link, a file, a picture or an animation (SVG, PNG, GIF, video)");
   return offered(
     ownsRun && runItem(t("New run"), t("number of stores, seed, pre-vote, check quorum, timeouts, snapshots, planted bugs"), openNewRun),
+    ownsRun && runItem(t("Pre-vote and check quorum"), t("turn them on or off in a new run"), openNewRun),
     lesson
       ? runItem(t("Share"), "", () => (dialogs.shareLesson = true))
       : ownsRun && runItem(t("Share"), share, () => (dialogs.share = true)),
@@ -86,10 +87,12 @@ function timeItems(): MenuItem[] {
 function storeEntries(): PageEntry[] {
   const { regionId, can, nowMicros } = onScreen;
   const awaitDevices = contributions.of("awaitDevices");
-  return chosenRun.cluster.stores.flatMap(({ id }) => {
+  return chosenRun.cluster.stores.flatMap((store) => {
+    const { id } = store;
+    const role = storeRoleLabel(store, regionId);
     const actions = menuForChosenRuns((run) => menuActions({ kind: "store", id }, run, regionId, can, nowMicros, awaitDevices));
     const flat = actions.flatMap((item) => item.submenu?.map((one) => ({ ...one, keywords: item.name })) ?? item);
-    return [...flat, insideItem(() => (sharedSelection.opened = id))].map((item) => ({ ...item, place: storeName(id), isOfStore: true }));
+    return [...flat, insideItem(() => (sharedSelection.opened = id))].map((item) => ({ ...item, place: storeName(id), role }));
   });
 }
 
@@ -98,6 +101,11 @@ function commandEntries(): PageEntry[] {
   const { cluster, regionId, playing, storesMax } = onScreen;
   const storeIds = cluster.stores.map(({ id }) => id);
   const fit = fitExamples({ cluster, regionId, nextStoreId: nextStoreId({ storeIds, storesMax }), isPaused: !playing });
+  const otherWords = {
+    "add learner": t("non-voting member, no vote, observer"),
+    loss: t("packet loss, lossy network, drop a share of all messages"),
+    clock: t("clock skew, drift, fast, slow"),
+  };
   const examples = commandManual(onScreen.can).groups.flatMap(({ commands }) => commands);
   return examples.map(({ template, when, does }) => {
     const { line, obstacle } = fit(template, when);
@@ -105,7 +113,8 @@ function commandEntries(): PageEntry[] {
       panels.showStage();
       controls.commandPanel?.beginCommand(line, t("Change the command if you like, and press Enter."));
     };
-    const keywords = commandNamed(line.split(" ")[0])?.synonyms?.join(" ");
+    const described = Object.entries(otherWords).find(([command]) => line.startsWith(command))?.[1];
+    const keywords = [...(commandNamed(line.split(" ")[0])?.synonyms ?? []), described].join(" ");
     return { ...runItem(line, does, begin, obstacle), place: t("Command"), keywords, isCode: true };
   });
 }
@@ -119,6 +128,8 @@ function clusterEntries(): PageEntry[] {
     onScreen.can(Capability.READ) && runItem(tc("a key", "Read"), t("Read a value"), () => (dialogs.send = "get")),
     ...clusterItems(),
     randomFaults.isPossible && !randomFaults.isOn && runItem(t("Random faults"), random, () => randomFaults.start()),
+    panels.tabs.includes("clients") &&
+      runItem(t("Check linearizability"), t("whether the history of all commands is consistent"), () => panels.open("clients")),
     onScreen.can(Capability.CHECK_RECOVERY) && runItem(t("Will it recover?"), recovers, () => (dialogs.recovery = true)),
   );
   const ofCluster = arrangement.layout === "playground" ? inGroup({ title: t("Cluster"), items }) : [];

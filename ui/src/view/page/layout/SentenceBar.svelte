@@ -13,7 +13,9 @@
   import LazyComponent from "../../widgets/LazyComponent.svelte";
 
   const Headline = $derived(stepping.replacesHeadline ? undefined : contributions.of("headline"));
-  const hasRemedies = $derived(activeFaults.list.length > 0 && panels.tabs.includes("faults") && !arrangement.isStageCovered);
+  /** Above two stages, it would not be clear which one a remedy is for. */
+  const showsOneStage = $derived(!arrangement.isStageCovered && !contributions.of("beside"));
+  const hasRemedies = $derived(showsOneStage && activeFaults.list.length > 0 && panels.tabs.includes("faults"));
 
   /** The button disappears, so the focus goes to the menu that opens the panels. */
   function closeSheet(): void {

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { onDestroy, tick, type Snippet } from "svelte";
+  import { onDestroy, tick, untrack, type Snippet } from "svelte";
   import { catalog, msg, t } from "../../../i18n";
   import { waitCommand } from "../../../lesson/lesson";
   import { propose } from "../../../model/actions/builders";
@@ -117,7 +117,8 @@
 
   // Some steps of lessons have the command ready.
   $effect(() => {
-    if (contributions.focus.typed) beginCommand(contributions.focus.typed);
+    const { typed } = contributions.focus;
+    if (typed) untrack(() => beginCommand(typed));
   });
 
   export function focus(): void {
@@ -127,6 +128,8 @@
 
   /** Starts a command for the user to complete. */
   export function beginCommand(text: string, hint = ""): void {
+    // ↑ brings back what the user had typed.
+    if (line !== begun) addToHistory(line.trim());
     edit((begun = text));
     error = "";
     confirmation = hint;

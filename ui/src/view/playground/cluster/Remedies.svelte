@@ -19,7 +19,9 @@
   }
 
   /** The button disappears with its fault, and the focus must not. */
-  function press({ currentTarget }: Event & { currentTarget: HTMLElement }, remedy: () => Promise<void>): void {
+  function press({ currentTarget, detail }: MouseEvent & { currentTarget: HTMLElement }, remedy: () => Promise<void>): void {
+    // After the first click of a double-click, another remedy may be under the pointer.
+    if (detail > 1) return;
     currentTarget.closest("main")?.querySelector<HTMLElement>("[role=group][tabindex]")?.focus({ preventScroll: true });
     sharedSelection.hover({ kind: "none" });
     void remedy();
@@ -56,6 +58,10 @@
     border-color: var(--bad);
     font-weight: 600;
     line-height: 1.2;
+  }
+
+  .btn:only-child {
+    max-width: 18rem;
   }
 
   small {

@@ -14,6 +14,7 @@
   import type { RunChoice } from "../../session/activity";
   import { commands } from "../../session/commands";
   import { speedIndexDefault } from "../../session/playbackSpeeds";
+  import { playback } from "../../session/playback";
   import { preferences } from "../../session/preferences.svelte";
   import { contributions } from "../../session/contributions.svelte";
   import { onScreen } from "../../session/onScreen.svelte";
@@ -56,7 +57,9 @@
         nowMicros={comparison.nowMicros}
         selection={sharedSelection.selected.kind === "store" ? sharedSelection.selected : { kind: "none" }}
         onselect={(selection) => selection.kind === "store" && sharedSelection.select(selection)}
+        offersActions={!inLesson}
         hovered={["store", "link", "entry", "value"].includes(sharedSelection.hovered.kind) ? sharedSelection.hovered : { kind: "none" }}
+        onmenu={(of) => (of.kind === "store" ? sharedSelection.select(of) : of.kind === "message" && !inLesson && playback.pause())}
         onhover={(selection) => selection.kind !== "message" && sharedSelection.hover(selection)}
         reducedMotion={preferences.reducedMotion}
         can={(capability) => !inLesson && onScreen.can(capability)}

@@ -19,6 +19,7 @@
   import { preferences } from "../../session/preferences.svelte";
   import { runs } from "../../session/runs";
   import { stepping } from "../../session/stepping.svelte";
+  import { arrangement } from "../../session/shell/arrangement.svelte";
   import { reportMissingPart } from "../../session/shell/controls.svelte";
   import { canPressStep, pressStep } from "../../session/shell/pressStep";
   import LazyComponent from "../../widgets/LazyComponent.svelte";
@@ -54,7 +55,7 @@
 {/snippet}
 
 <!-- The main buttons never move: whatever comes and goes is beside the strip of the run. -->
-<div class={["controls", { all: showsAll, brief: !showsFineSteps && stepping.isOffered && !Strip }]} role="group" aria-label={t("Time")}>
+<div class={["controls", { all: showsAll, brief: !showsFineSteps && !Strip && arrangement.hasSheets }]} role="group" aria-label={t("Time")}>
   <div class="keys">
     {#if stepping.isOffered}
       <button

@@ -7,6 +7,7 @@ import type { Store } from "../../../model/state/state";
 import { storeName } from "../../../model/words/describe/names";
 import { Capability } from "../../../pb/sessionpb/v1/session_pb";
 import type { Dropped } from "../../../source/files/chosenFiles";
+import { listDropped } from "../../../source/files/dropped";
 import { loadAdvice } from "../../../source/staticSite";
 import { presenting } from "../navigation/presenting.svelte";
 import type { RunChoice } from "../activity";
@@ -66,20 +67,20 @@ export function selectOnStage(selection: Selection): void {
 
 /** Opens a lesson, a recording or logs that are dropped anywhere on the page. */
 export function ondrop(event: DragEvent): void {
-  const items = [...(event.dataTransfer?.items ?? [])].filter(({ kind }) => kind === "file");
-  if (items.length === 0) return;
+  const dropped = listDropped(event);
+  if (dropped.length === 0) return;
   event.preventDefault();
-  open(items.map((item) => ({ file: item.getAsFile(), entry: item.webkitGetAsEntry() })));
+  openDropped(dropped);
 }
 
 /** Explains lines with times that are pasted where nothing takes text. A class would see them, so a teacher has to use the dialog. */
 export function onpaste({ target, clipboardData }: ClipboardEvent): void {
   const text = clipboardData?.getData("text") ?? "";
   const isTaken = document.querySelector("dialog[open]") ?? (target instanceof Element && target.closest("input, textarea"));
-  if (!isTaken && !contributions.of("isWatched") && /\d\d:\d\d:\d\d|"ts":|at term \d/.test(text)) open(text);
+  if (!isTaken && !contributions.of("isWatched") && /\d\d:\d\d:\d\d|"ts":|at term \d/.test(text)) openDropped(text);
 }
 
-function open(given: string | readonly Dropped[]): void {
+export function openDropped(given: string | readonly Dropped[]): void {
   const { signal } = onScreen;
   import("../navigation/openFiles").then(({ openGiven }) => openGiven(given, signal), reportMissingPart);
 }
