@@ -204,7 +204,7 @@ test("a class follows logs and a lesson that its teacher has opened", async ({ d
   for (const page of [teacher, student]) await at(page, 1);
 
   await button(student, "Try it yourself").click();
-  await button(student, "Newest event").click();
+  for (const name of ["More controls", "Newest event"]) await button(student, name).click();
   await at(student, 53);
   await button(teacher, "Next event").click();
   const shown = (page: Page) => page.getByText(/^event \d+ of 53$/).textContent();

@@ -114,8 +114,7 @@ test("a partition can be drawn with the mouse or chosen by keyboard, and healed"
   expect([1, 4]).toContain(selected);
   await page.keyboard.press("Enter");
   await expect(tool).toBeHidden();
-  const rest = all.filter((name) => name !== others[1]).join(", ");
-  await expect(await faults(playground)).toHaveText([new RegExp(`^Partition: (${others[1]} \\| ${rest}|${rest} \\| ${others[1]})`)]);
+  await expect(await faults(playground)).toHaveText([`${others[1]} is cut off from the others Repair`]);
 
   await page.keyboard.press("p");
   await expect(tool.getByRole("checkbox", { name: "S1" })).toBeFocused();

@@ -41,7 +41,6 @@ for (const stores of [3, 5, 9]) {
   test(`with ${stores} stores, no text on the stage covers another or leaves it (RAFTPLAY_SEED=${seed})`, async ({ playground, page }) => {
     const dice = new Dice(1000 * seed + stores);
     const names = Array.from({ length: stores }, (_, at) => `S${at + 1}`);
-    const language = await hiddenLanguageMenu(page);
     await playground.open();
     await playground.openNewRun();
     await page.getByRole("radio", { name: String(stores), exact: true }).check({ force: true });
@@ -57,7 +56,7 @@ for (const stores of [3, 5, 9]) {
       const millis = dice.pick([1, 20, 40, 60, 1500]) + dice.below(20);
       // Each condition differs from the one before, whose pause the page still names.
       await playground.until(`${millis}.${action % 10} ms pass`);
-      await language.selectOption(action % 2 === 0 ? "en" : "zh-CN", { force: true });
+      await (await hiddenLanguageMenu(page)).selectOption(action % 2 === 0 ? "en" : "zh-CN", { force: true });
       await expect(page.locator("html")).toHaveAttribute("lang", action % 2 === 0 ? "en" : "zh-CN");
       for (const size of [phone, dice.pick(laptops)]) {
         await page.setViewportSize(size);
@@ -66,7 +65,7 @@ for (const stores of [3, 5, 9]) {
         if (problems.length > 0) await page.screenshot({ path: test.info().outputPath(`${action}-${size.width}.png`) });
       }
       arrows += await page.locator("[data-arrow]").count();
-      await language.selectOption("en");
+      await (await hiddenLanguageMenu(page)).selectOption("en", { force: true });
     }
     expect(found).toEqual([]);
     expect(arrows).toBeGreaterThan(actions / 2);
