@@ -1,6 +1,6 @@
 /** The page as users see it, in a browser that WebDriver controls. Elements are found by role and name, with Testing Library. */
 import { expect } from "@playwright/test";
-import { menuOf } from "../tests/menus";
+import { menuOf } from "../tools/testing/menuOf";
 import type { WebDriver } from "./webDriver";
 
 const enterKey = "\uE007";

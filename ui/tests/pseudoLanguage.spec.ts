@@ -2,7 +2,7 @@
 import type { Locator, Page } from "@playwright/test";
 import { pseudoTag } from "../src/i18n/choice";
 import { test } from "./devices";
-import { hiddenLanguageMenu } from "./menus";
+import { hiddenLanguageMenu } from "./languageMenu";
 import { drop, etcdLogs, expect } from "./playground";
 import { clippedTexts, shownTexts } from "./shownTexts";
 import { TranslatedPage } from "./translatedPage";

@@ -9,7 +9,7 @@ import { Dice } from "../tools/testing/dice";
 import { allowTime } from "./clock";
 import { test } from "./devices";
 import { layoutProblems, reachableControls, type MainButtons } from "./layoutProblems";
-import { hiddenLanguageMenu } from "./menus";
+import { hiddenLanguageMenu } from "./languageMenu";
 import { expect } from "./playground";
 
 const { RAFTPLAY_ACTIONS, RAFTPLAY_SEED } = process.env;

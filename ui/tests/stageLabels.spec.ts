@@ -1,7 +1,7 @@
 /** The paused stage at random instants. RAFTPLAY_SEED chooses other instants, and RAFTPLAY_ACTIONS more of them. */
 import { overlaps } from "../src/view/pictures/stage/layout/geometry";
 import { Dice } from "../tools/testing/dice";
-import { hiddenLanguageMenu } from "./menus";
+import { hiddenLanguageMenu } from "./languageMenu";
 import { expect, test } from "./playground";
 import { stageProblems } from "./stageProblems";
 

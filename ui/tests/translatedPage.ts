@@ -1,9 +1,9 @@
 /** The page in another language. Tests name its elements by their English texts, which are looked up in the catalogue. */
 import type { Locator, Page } from "@playwright/test";
 import { readCatalog } from "../tools/gettext/catalogs";
+import { menuOf } from "../tools/testing/menuOf";
 import type { Translations } from "../src/i18n/text";
 import { whileTimePasses } from "./clock";
-import { menuOf } from "./menus";
 import { expect } from "./playground";
 
 type Role = Parameters<Page["getByRole"]>[0];

@@ -15,6 +15,7 @@ import { RunSchema } from "../../src/pb/sessionpb/v1/run_pb";
 import { RequestSchema } from "../../src/pb/sessionpb/v1/session_pb";
 import type { Server } from "../../src/model/givenLogs/analysis";
 import { analyzer } from "./analyzer";
+import { menuOf } from "./menuOf";
 import { searchInProcess } from "./processSearch";
 import { compileWasm, ProcessWorker } from "./processWorker";
 import { database } from "../../src/source/work/database";
@@ -74,6 +75,11 @@ const { default: App } = await import("../../src/App.svelte");
 // A later test file would get the module without its replacement.
 await import("../../src/view/tools/givenLogs/draft.svelte");
 await import("../../src/source/givenLogs/impossibleStart");
+await import("../../src/source/simulation/insideQuery");
+await import("../../src/source/simulation/linearizabilityCheck");
+await import("../../src/source/simulation/standIn");
+// It connects the texts to Svelte as it loads, which must come before this file does so.
+await import("../../src/view/session/language.svelte");
 const { finder } = await import("../../src/view/playground/find/finder.svelte");
 const { randomFaults } = await import("../../src/view/playground/cluster/randomFaults.svelte");
 const { openAddress } = await import("../../src/places");
@@ -210,9 +216,15 @@ export async function seenDuring(action: () => Promise<void>, look: () => string
   return [...seen];
 }
 
-/** Clicks an element, or the button with a name. */
-export async function click(target: HTMLElement | string | RegExp): Promise<void> {
-  (target instanceof HTMLElement ? target : find("button", target)).click();
+/** Clicks an element, or the button with a name, which may be in a menu. */
+export async function click(target: HTMLElement | string | RegExp, menu = menuOf(target)): Promise<void> {
+  if (menu === "Cluster") await click(menu);
+  if (menu === "Menu") {
+    // The imitation opens no popover.
+    document.getElementById("page-menu")!.dispatchEvent(new Event("beforetoggle"));
+    await settle();
+  }
+  (target instanceof HTMLElement ? target : find(menu === "Cluster" ? "menuitem" : "button", target)).click();
   await settle();
 }
 

@@ -14,8 +14,8 @@ import { sharedSelection } from "../../session/sharedSelection.svelte";
 import { arrangement } from "../../session/shell/arrangement.svelte";
 import { reportMissingPart } from "../../session/shell/controls.svelte";
 import { runItem, type MenuItem } from "../../widgets/menuItem";
-import { enterLogs } from "../layout/enterLogs";
-import { tabName } from "../layout/tabName";
+import { enterLogs } from "./enterLogs";
+import { tabName } from "./tabName";
 
 export interface ActionGroup {
   readonly title: string;

@@ -12,7 +12,7 @@
   import { arrangement } from "../../session/shell/arrangement.svelte";
   import { selectOnStage } from "../../session/shell/controls.svelte";
   import LazyComponent from "../../widgets/LazyComponent.svelte";
-  import { enterLogs } from "./enterLogs";
+  import { enterLogs } from "../actions/enterLogs";
   import PaneButtons from "./PaneButtons.svelte";
 
   const { activity, focus } = $derived(contributions);

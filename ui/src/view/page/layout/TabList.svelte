@@ -7,7 +7,7 @@
   import { onScreen } from "../../session/onScreen.svelte";
   import { panels } from "../../session/panels.svelte";
   import type { Tab } from "../../session/preferences.svelte";
-  import { tabName } from "./tabName";
+  import { tabName } from "../actions/tabName";
 
   const clients = $derived(countAllClients(onScreen.config?.workloads ?? []));
   const faults = $derived(activeFaults.list.length);

@@ -51,7 +51,7 @@ test("a selected event stays in its list, and the arrival of a refusal has its r
 });
 
 test("Escape closes Quorum, also without a selection", async () => {
-  await click("Quorum");
+  await click("Quorum", "Menu");
   expect(selectedTab()).toBe("tab-details");
   fireEvent.keyDown(document.body, { key: "Escape" });
   await settle();

@@ -47,7 +47,7 @@ test("the form says why it cannot be sent", async () => {
 
 test("a click sends an example of the help, and the examples follow the cluster", async () => {
   await elect();
-  await click("Commands");
+  await click("Commands", "Cluster");
   expect(findAll("button", "restart S2")).toEqual([]);
   await click("crash S2");
   expect(stores()[1]).toMatch(/^S2, down/);

@@ -22,12 +22,11 @@ usePage();
 
 test("after a crash of the leader another one is elected, which the old one follows", async () => {
   await elect();
-  await click(/^S1, leader/);
-  await click("Crash");
+  await choose("S1", "Crash");
   expect(stores()[0]).toMatch(/^S1, down/);
   await until("another store leads");
   expect(leaders()).toEqual([expect.stringMatching(/S[2-5]/)]);
-  await click("Restart");
+  await click("S1 is down Restart");
   expect(stores()[0]).toMatch(/^S1, follower/);
 });
 

@@ -137,6 +137,7 @@ test("branches stay when a rule is changed, changed back, and the run is restore
   await changeRule(Bug.COMMIT_NEEDS_ALL, false);
   await expectBranches([]);
   await goBack();
+  await click("Branches");
   await expectBranches([Bug.COMMIT_NEEDS_ALL]);
 });
 

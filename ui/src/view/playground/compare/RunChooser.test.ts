@@ -291,7 +291,7 @@ test("the other run stays with this one when the user opens another run, or visi
   await goBack();
   await expectBoth();
   await click("Learn");
-  await click("Simulation");
+  await click("Playground");
   await expectBoth();
 });
 

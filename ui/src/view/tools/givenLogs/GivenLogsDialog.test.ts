@@ -142,7 +142,7 @@ test("a run starts with the leader, the terms and the first index, and says what
   expect(field().value).toBe('first index: 10\nS1 (leader, term 8): 3:"x=5" 8\nS2 (term 8): 3:"x=5"\nS3 (term 50): -');
 });
 
-test("the button above the logs keeps the seed and the rules of the run on the stage", async () => {
+test("the item in the menu keeps the seed and the rules of the run on the stage", async () => {
   await closeDialog("Enter logs");
   const { configDefault } = onScreen.hello!;
   await runs.open(create(RunSchema, { config: { ...configDefault!, seed: 7n, raft: { ...configDefault!.raft!, ...paperOptions } } }));

@@ -114,7 +114,7 @@ test.each([
   const card = textOf(find("region", "Result of the test"));
   expect(card).toMatch(outcome);
   expect(card).toMatch(/raft\.go:12.*At the mistake/);
-  expect(find("button", "Explain logs").getAttribute("aria-pressed")).toBe("false");
+  expect(findAll("button", undefined, find("group", "Source")).map((use) => use.getAttribute("aria-pressed"))).not.toContain("true");
 });
 
 test("a lab that fails without a violation opens at its end, and its findings lead to their moments", async () => {
