@@ -14,7 +14,7 @@ import EditorCard from "./EditorCard.svelte";
 export async function findEditor(route: Route & { kind: "learn" }): Promise<Place | Wording> {
   await drafts.load();
   if (!drafts.open)
-    return () => t("This browser has no draft of a lesson. Do something in the simulation, and then choose “Make a lesson”.");
+    return () => t("This browser has no draft of a lesson. Do something in the playground, and then choose “Make a lesson” in the menu.");
   await loadIncluded(drafts.open.text, fetchLesson);
   const lesson = lessonActivity(route, { origin: "draft", name: "", text: drafts.open.text });
   const controls = { next: async () => editor.goToStep(editor.step + 1), back: async () => editor.goToStep(editor.step - 1) };

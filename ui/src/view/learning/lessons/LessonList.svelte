@@ -80,7 +80,7 @@
     <p><Rich message={msg("Write a Raft in any language, and run <code>raftplay test --open -- ./my-raft</code>. That tests it under faults, and shows its first mistake on the stage. The manual has a skeleton to start from, in <code>docs/own-raft.md</code>. For the Raft lab of MIT's 6.5840, run <code>raftplay lab</code>.")} /></p>
   </section>
   <p class="own muted">
-    {t("To write a lesson, do something in the simulation, and then choose “Make a lesson”.")}
+    {t("To write a lesson, do something in the playground, and then choose “Make a lesson” in the menu.")}
   </p>
   <p class="own muted">
     <Rich message={msg("<choose>Open a lesson of your own</choose>, or drop its Markdown file here. The page checks it for mistakes.")}>

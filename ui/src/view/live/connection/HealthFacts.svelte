@@ -60,7 +60,7 @@
       {#if connection.kind === "waiting"}
         <button class="as-link" type="button" onclick={() => liveConnection.retryNow()}>{t("Try now")}</button>
       {:else if !connection.token && router.route.kind === "live"}
-        <button class="as-link" type="button" onclick={() => void router.navigate(router.playground)}>{t("Go to the simulation")}</button>
+        <button class="as-link" type="button" onclick={() => void router.navigate(router.playground)}>{t("Go to the playground")}</button>
       {/if}
     </div>
   {:else if !liveConnection.isSilent}
