@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import type { Page, Route } from "@playwright/test";
 import { firstMinute, firstVisit, visitBytesMax } from "../bench/firstVisit.mjs";
-import { whileTimePasses } from "./clock";
+import { read, whileTimePasses } from "./clock";
 import { playIntroduction } from "./introduction";
 import { expect, test, violations } from "./playground";
 
@@ -113,10 +113,11 @@ test("a first visit keeps its budget of bytes, headers included", async ({ brows
 test("a lesson takes clicks before the core has arrived, and a step back waits for it", async ({ page, playground }) => {
   const held = await holdCore(page);
   await page.goto("./#learn/first-minute");
-  await expect(async () => {
-    await page.keyboard.press("PageDown");
-    await expect(page.getByRole("button", { name: /^S1 on the stage.*down/ })).toBeVisible({ timeout: 1000 });
-  }).toPass();
+  // While the step plays, this button skips ahead, which would need the core.
+  await playground.button("Crash S1").waitFor();
+  await read(page);
+  await playground.button("Crash S1").click();
+  await expect(page.getByRole("button", { name: /^S1 on the stage.*down/ })).toBeVisible();
   await expect(page.getByRole("progressbar")).toHaveCount(0);
   await playground.button("Back").click();
   await expect(page.getByRole("progressbar", { name: /download/ })).toBeVisible();

@@ -159,6 +159,8 @@ func TestThePageALiveClusterAndAClassWorkBehindNginx(t *testing.T) {
 		name := string(match[1])
 		want, err := os.ReadFile(filepath.Join(repository, "static", "dist", name))
 		must(t, err)
+		// The picture of a link's preview gets the server's public origin.
+		want = bytes.Replace(want, []byte(`"og:image" content="./`), []byte(`"og:image" content="`+proxiedOrigin+"/"), 1)
 		response, got := p.request(t, "GET", proxiedPage+name, "", nil)
 		if kind := response.Header.Get("Content-Type"); !bytes.Equal(got, want) || !strings.HasPrefix(kind, types[path.Ext(name)]) {
 			t.Errorf("%s: %s, %d of %d bytes as %s", name, response.Status, len(got), len(want), kind)
