@@ -48,7 +48,7 @@ export async function startAfter({ route, dare, pasted, dropped }: Exit, target:
   address.set(formatRoute(lessonRoute(firstMinute)), "replace");
   address.set(formatRoute(route), "push", kept?.id);
   await start(target, lacksLanguage);
-  if (kept) offerDare(() => contributions.activity === playground && playground.kept?.id === kept.id);
+  if (kept) offerDare(() => contributions.activity === playground && playground.kept?.id === kept.id, dare.endMicros);
   if (dropped) openDropped(dropped);
   if (pasted) dispatchEvent(Object.defineProperty(new Event("paste"), "clipboardData", { value: pasted }));
 }

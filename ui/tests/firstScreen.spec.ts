@@ -2,6 +2,7 @@
 import type { Page } from "@playwright/test";
 import { whileTimePasses } from "./clock";
 import { test as withServer } from "./devices";
+import { playIntroduction } from "./introduction";
 import { expect, Playground, test, violations } from "./playground";
 
 test.use({ panels: {} });
@@ -41,6 +42,18 @@ for (const [width, height, controlsMax] of [
     const stage = (await playground.stage.getByRole("group", { name: "Cluster" }).boundingBox())!;
     expect(stage.height / height).toBeGreaterThan(0.45);
     expect(await violations(page)).toEqual([]);
+  });
+
+  test(`after the introduction, a window ${width} wide has the dare and at most ${controlsMax} controls`, async ({ otherBrowser }) => {
+    const page = await otherBrowser({ viewport: { width, height } });
+    await page.goto("./");
+    await playIntroduction(page);
+    await page.getByRole("button", { name: "Let me try things" }).click();
+    await page.getByRole("button", { name: /^S1 is down Restart/ }).waitFor();
+    await page.getByRole("slider").waitFor();
+    await expect(page.getByRole("status").filter({ hasText: "Can you make two leaders?" })).toBeInViewport({ ratio: 1 });
+    const controls = await controlsInView(page);
+    expect(controls.length, controls.join(", ")).toBeLessThanOrEqual(controlsMax);
   });
 
   test(`in a window ${width} wide, a fault is one click from its store, and shows its remedy`, async ({ playground, page }) => {
@@ -120,6 +133,8 @@ test("the search finds actions, panels, scenes and lessons by their description"
     ["crash the leader", /^Crash \(S1\)/],
     ["export a gif", /^Share/],
     ["kill", /^crash S/],
+    ["advance one tick", /^Tick/],
+    ["play", /^Play\s*Time/],
     ["projector", /^Present/],
     ["split vote", /^Split vote\s*Scene/],
     ["explain logs", /^Explain logs/],
@@ -187,4 +202,13 @@ withServer("typing outside a field does not harm a live cluster", async ({ devic
   await page.keyboard.type("2k");
   await playground.button("Crash S2").click();
   await playground.store(/^S2, down/).waitFor({ state: "attached" });
+});
+
+withServer("the search finds what a live cluster has instead of Share", async ({ device }) => {
+  const playground = new Playground(await device());
+  await playground.page.goto("./#live");
+  await playground.leaderName();
+  await search(playground, "export");
+  await playground.page.getByRole("option", { name: /^Export/ }).click();
+  await expect(playground.page.getByRole("dialog", { name: "Export" })).toBeVisible();
 });

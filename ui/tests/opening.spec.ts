@@ -32,21 +32,29 @@ test.describe("the introduction", () => {
     await expect(page.getByRole("progressbar", { name: /download/ })).toBeVisible();
     await expect.poll(() => core.length).toBe(1);
     await core[0].continue();
-    await expect(page.getByRole("region", { name: "Notices" })).toContainText("Can you make two leaders?");
+    await expect(page.getByRole("region", { name: "Client" })).toContainText("Can you make two leaders?");
   });
 
-  test("has a dare that cutting off the leader meets, and that stays until it is dismissed", async ({ page, playground }) => {
+  test("has a dare that returns after other actions, and ends with the action after the leader is cut off", async ({
+    page,
+    playground,
+  }) => {
+    await page.setViewportSize({ width: 390, height: 664 });
     await page.goto("./");
     await playIntroduction(page);
     await playground.button("Let me try things").click();
     const dare = page.getByRole("status").filter({ hasText: "two leaders" });
     await expect(dare).toContainText("Can you make two leaders?");
-    // There, a tap folds it away.
-    await page.setViewportSize({ width: 390, height: 664 });
+    await page.getByRole("button", { name: /^S1 is down Restart/ }).click();
+    await expect(dare).toHaveCount(0);
+    await whileTimePasses(page, () => expect(dare).toContainText("Can you make two leaders?"));
+    await expect(dare).toBeInViewport({ ratio: 1 });
+
     await playground.atStore("S3", "Cut off");
-    await whileTimePasses(page, () => expect(page.getByText("You have made two leaders.")).toBeInViewport());
+    await whileTimePasses(page, () => expect(dare).toContainText("You have made two leaders."));
+    await expect(dare).toBeInViewport({ ratio: 1 });
     await expect(page.getByRole("button", { name: /on the stage.*leader/ })).toHaveCount(2);
-    await dare.getByRole("button", { name: "Dismiss" }).click();
+    await playground.atStore("S3", "Reconnect");
     await expect(dare).toHaveCount(0);
   });
 

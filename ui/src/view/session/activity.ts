@@ -57,6 +57,8 @@ export interface Contribution {
   readonly notice?: Component;
   /** Between the stage and the logs, where the playground is one column that scrolls. */
   readonly belowStage?: Component;
+  /** Above the command line, in the place of the latest outcome and of "Try this". */
+  readonly advice?: Component;
   /** Takes the place of the sentence above the stage. */
   readonly headline?: Component;
   /** What a class adds to Present: a few words beside the controls, and a question of the teacher's own. */

@@ -18,6 +18,7 @@ const nothingYet: Activity = { title: "", viewer, source: new Simulation(viewer)
 
 class Current {
   activity = $state.raw(nothingYet);
+  readonly hasActivity = $derived(this.activity !== nothingYet);
   extensions = $state.raw<readonly Extension[]>([]);
   /** The activity, and what adds to it. */
   readonly parts = $derived<readonly Extension[]>([this.activity, ...this.extensions]);

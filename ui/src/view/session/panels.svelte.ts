@@ -5,6 +5,7 @@
 import type { Selection } from "../../model/navigation/selection";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import { contributions } from "./contributions.svelte";
+import { current } from "./current.svelte";
 import { eventList } from "./eventList.svelte";
 import { onScreen } from "./onScreen.svelte";
 import { preferences, tabNames, type PaneChoices, type Tab } from "./preferences.svelte";
@@ -53,9 +54,8 @@ class Panels {
 
   /** People come to a lesson, a live cluster or a recording for what its panel shows, so only the playground folds it. */
   readonly canFold: boolean = $derived.by(() => {
-    const { ownsRun, card, title } = contributions.activity;
-    const awaitsPlace = title === "";
-    return (ownsRun === true || awaitsPlace) && !card;
+    const { ownsRun, card } = contributions.activity;
+    return (ownsRun === true || !current.hasActivity) && !card;
   });
 
   readonly isFolded: boolean = $derived(this.canFold && this.#wanted === null);

@@ -52,6 +52,12 @@
     color: var(--muted);
   }
 
+  :global(h2) > .dots {
+    display: inline-grid;
+    margin-left: 0.4rem;
+    vertical-align: middle;
+  }
+
   .dots:hover {
     background: var(--hover);
     color: var(--text);

@@ -10,8 +10,8 @@
   /** Where the reader goes on. */
   export interface Exit {
     readonly route: Route;
-    /** The run in which they take the dare, and the title under which it is kept. */
-    readonly dare?: { readonly run: Run; readonly origin: string };
+    /** The run in which they take the dare, the time at which it ends, and the title under which it is kept. */
+    readonly dare?: { readonly run: Run; readonly endMicros: number; readonly origin: string };
     /** What they have pasted, which may be a log. */
     readonly pasted?: DataTransfer;
     readonly dropped?: readonly Dropped[];
@@ -181,7 +181,7 @@
         <button
           class="btn primary"
           type="button"
-          onclick={() => leave({ route: ownRun, dare: { run: recorded.run, origin: title } })}
+          onclick={() => leave({ route: ownRun, dare: { run: recorded.run, endMicros: Number(status.nowMicros), origin: title } })}
           {@attach focus}
         >
           {t("Let me try things")}

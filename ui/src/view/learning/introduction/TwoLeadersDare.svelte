@@ -1,47 +1,30 @@
-<!-- The dare with which the introduction ends, as a notice in the playground. -->
+<!-- The dare with which the introduction ends, in the playground's row of replies. -->
 <script lang="ts" module>
-  /** It stays met when one of the leaders steps down. */
-  export const dare = $state({ isDismissed: false, isMet: false });
+  /** isNew: the user has done nothing since the introduction. isMet stays true when one of the leaders steps down. */
+  export const dare = $state({ isNew: true, isMet: false });
 </script>
 
 <script lang="ts">
-  import X from "@lucide/svelte/icons/x";
   import { t } from "../../../i18n";
-  import { displayRole } from "../../../model/state/members";
-  import { findPeer } from "../../../model/state/regions";
-  import { onScreen } from "../../session/onScreen.svelte";
-  import { noticeRoom } from "../../session/shell/noticeRoom.svelte";
-
-  $effect(() => {
-    const leaders = onScreen.cluster.stores.filter((store) => displayRole(store, findPeer(store, onScreen.regionId)) === "leader");
-    if (leaders.length < 2 || dare.isMet) return;
-    dare.isMet = true;
-    // On a phone, the dare has folded into a bell by now.
-    noticeRoom.isFolded = false;
-  });
 </script>
 
-<div class="notice" role="status">
-  <p>
-    {#if dare.isMet}
-      <b>{t("You have made two leaders.")}</b>
-      {t("That is safe: a majority has moved on to the newer one, so the older one cannot confirm a new write.")}
-    {:else}
-      <b>{t("Can you make two leaders?")}</b>
-      {t("Hint: a leader that is cut off does not hear of the next election.")}
-    {/if}
-  </p>
-  <button class="quiet" type="button" aria-label={t("Dismiss")} onclick={() => (dare.isDismissed = true)}>
-    <X aria-hidden="true" />
-  </button>
-</div>
+<p class={{ alone: dare.isNew }} role="status">
+  {#if dare.isMet}
+    <b class="good">{t("You have made two leaders.")}</b>
+    {t("That is safe: the older one has no majority to confirm a write.")}
+  {:else}
+    <b>{t("Can you make two leaders?")}</b>
+    {t("Hint: a leader that is cut off misses the next election.")}
+  {/if}
+</p>
 
 <style>
-  p {
-    flex: 1;
+  b:not(.good) {
+    color: var(--focus);
   }
 
-  button {
-    align-self: start;
+  /* At first, the earlier commands are only those of the introduction. */
+  .alone ~ :global([aria-expanded="false"]) {
+    display: none;
   }
 </style>

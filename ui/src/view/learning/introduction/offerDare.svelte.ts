@@ -1,10 +1,32 @@
+import { busyUntilMicros, isQuiet } from "../../../model/command/suggestion";
+import { displayRole } from "../../../model/state/members";
+import { findPeer } from "../../../model/state/regions";
 import { extensions } from "../../session/extensions";
+import { intervention } from "../../session/intervention.svelte";
+import { onScreen } from "../../session/onScreen.svelte";
 import TwoLeadersDare, { dare } from "./TwoLeadersDare.svelte";
 
-/** Shows the dare whenever its run is on the stage, until the user dismisses it. */
-export function offerDare(isRunShown: () => boolean): void {
+const countLeaders = (): number =>
+  onScreen.cluster.stores.filter((store) => displayRole(store, findPeer(store, onScreen.regionId)) === "leader").length;
+
+/**
+ * Shows the dare at once, and again whenever its run has come to rest. Once it is met, it says so until the user's next action.
+ * beganMicros: where the introduction has ended.
+ */
+export function offerDare(isRunShown: () => boolean, beganMicros: number): void {
   $effect.root(() => {
-    const isShown = $derived(!dare.isDismissed && isRunShown());
-    $effect(() => (isShown ? extensions.use({ notice: TwoLeadersDare }) : undefined));
+    let isOver = $state(false);
+    let winningAction = intervention.latest;
+
+    $effect(() => {
+      if (isOver || !isRunShown()) return;
+      dare.isNew = !intervention.latest && busyUntilMicros(onScreen.cluster, onScreen.eventLog) <= beganMicros;
+      if (dare.isMet) isOver = intervention.latest !== winningAction;
+      else [dare.isMet, winningAction] = [countLeaders() > 1, intervention.latest];
+    });
+
+    const isAtRest = (): boolean => onScreen.playing && isQuiet(onScreen.cluster, onScreen.eventLog, onScreen.nowMicros);
+    const isShown = $derived(!isOver && isRunShown() && (dare.isNew || dare.isMet || isAtRest()));
+    $effect(() => (isShown ? extensions.use({ advice: TwoLeadersDare }) : undefined));
   });
 }

@@ -1,7 +1,6 @@
 /** What the page offers besides its opening controls. The menu and the search both list these. */
 import { MediaQuery } from "svelte/reactivity";
 import { t, tc } from "../../../i18n";
-import { Capability } from "../../../pb/sessionpb/v1/session_pb";
 import { openComparison } from "../../playground/compare/openComparison";
 import { contributions } from "../../session/contributions.svelte";
 import { dialogs } from "../../session/dialogs.svelte";
@@ -14,6 +13,7 @@ import { sharedSelection } from "../../session/sharedSelection.svelte";
 import { arrangement } from "../../session/shell/arrangement.svelte";
 import { reportMissingPart } from "../../session/shell/controls.svelte";
 import { runItem, type MenuItem } from "../../widgets/menuItem";
+import { canStartRuns, untilLoaded } from "./barActions";
 import { enterLogs } from "./enterLogs";
 import { tabName } from "./tabName";
 
@@ -27,9 +27,6 @@ export const offered = (...items: readonly (MenuItem | false | undefined)[]): Me
 
 /** Nobody presents from one. */
 const phone = new MediaQuery("(max-width: 640px)");
-
-const canStartRuns = (): boolean => onScreen.config !== null && contributions.activity.ownsRun === true;
-const untilLoaded = (): string => (onScreen.can(Capability.RESET) ? "" : t("the cluster is starting"));
 
 function runItems(): MenuItem[] {
   const replacing = (name: string, detail: string, open: () => unknown): MenuItem | false =>

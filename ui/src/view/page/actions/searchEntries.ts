@@ -16,6 +16,7 @@ import { clusterItems } from "../../playground/cluster/ClusterMenu.svelte";
 import { randomFaults } from "../../playground/cluster/randomFaults.svelte";
 import { loadScene, sceneFailure } from "../../playground/newRun/loadScene";
 import { openScene } from "../../playground/newRun/openScene.svelte";
+import { timeActions } from "../../playground/timeline/timeActions";
 import { chosenRun } from "../../session/chosenRun.svelte";
 import { contributions } from "../../session/contributions.svelte";
 import { dialogs } from "../../session/dialogs.svelte";
@@ -25,14 +26,12 @@ import { router } from "../../session/navigation/router.svelte";
 import { notices } from "../../session/notices.svelte";
 import { onScreen } from "../../session/onScreen.svelte";
 import { panels } from "../../session/panels.svelte";
-import { playback } from "../../session/playback";
 import { preferences } from "../../session/preferences.svelte";
-import { runs } from "../../session/runs";
 import { sharedSelection } from "../../session/sharedSelection.svelte";
 import { arrangement } from "../../session/shell/arrangement.svelte";
 import { controls } from "../../session/shell/controls.svelte";
-import { canPressStep, pressStep } from "../../session/shell/pressStep";
 import { insideItem, runItem, type MenuItem } from "../../widgets/menuItem";
+import { canStartRuns, newRunItem, openNewRun, shareItem } from "./barActions";
 import { menuGroups, offered, panelGroup, type ActionGroup } from "./pageActions";
 import type { Entry } from "./rankEntries";
 
@@ -41,16 +40,13 @@ export type PageEntry = Entry & MenuItem;
 const inGroup = ({ title, items }: ActionGroup): PageEntry[] => items.map((item) => ({ ...item, place: title }));
 
 function topBarItems(): MenuItem[] {
-  const { ownsRun, holds, lesson } = contributions.activity;
+  const { ownsRun, holds } = contributions.activity;
   const go = (route: Route) => (): unknown => router.navigate(route);
   const otherTheme = preferences.theme === "dark" ? "light" : "dark";
-  const share = t("a link, a file, a picture or an animation (SVG, PNG, GIF, video)");
   return offered(
-    ownsRun && runItem(t("New run"), t("number of stores, seed, pre-vote, check quorum, timeouts, snapshots, planted bugs"), openNewRun),
-    ownsRun && runItem(t("Pre-vote and check quorum"), t("turn them on or off in a new run"), openNewRun),
-    lesson
-      ? runItem(t("Share"), "", () => (dialogs.shareLesson = true))
-      : ownsRun && runItem(t("Share"), share, () => (dialogs.share = true)),
+    newRunItem(),
+    canStartRuns() && runItem(t("Pre-vote and check quorum"), t("turn them on or off in a new run"), openNewRun),
+    shareItem(),
     !holds && !ownsRun && runItem(t("Playground"), t("a simulated cluster that you can break"), go(router.playground)),
     !holds && runItem(t("Learn"), t("lessons, challenges, homework and classes"), go(lessonRoute())),
     !holds && !isStaticSite && runItem(t("Live cluster"), t("stores with real disks and sockets"), go({ kind: "live" })),
@@ -59,28 +55,11 @@ function topBarItems(): MenuItem[] {
   );
 }
 
-function openNewRun(): void {
-  dialogs.run = !extensions.isHeld();
-}
-
 function timeItems(): MenuItem[] {
   if (!contributions.shows("timeline")) return [];
-  const [steps, goesBack] = [onScreen.can(Capability.STEP), onScreen.can(Capability.GO_BACK)];
-  const { ownsRun } = contributions.activity;
-  const showAll = (): void => preferences.setShowsAllControls(true);
   return offered(
-    canPressStep("forward") &&
-      runItem(tc("button that goes to the next moment", "Step"), t("Go to the next moment that matters (S)"), () => pressStep("forward")),
-    canPressStep("back") &&
-      runItem(tc("button that goes to the previous moment", "Back"), t("Back to the previous moment (B)"), () => pressStep("back")),
-    steps && runItem(t("Next message"), t("Run until a message is delivered or lost (M)"), () => playback.nextMessage()),
-    steps && runItem(t("Next event"), t("Next event (→)"), () => playback.nextEvent()),
-    goesBack && runItem(t("Previous event"), t("Previous event (←)"), () => playback.previousEvent()),
-    goesBack && runItem(t("First event"), t("rewind to the start"), () => playback.seek(1)),
-    goesBack && runItem(t("Newest event"), t("return from the past"), () => playback.newest()),
-    runItem(t("Speed"), t("play faster or slower"), showAll),
-    ownsRun && runItem(t("Reset"), t("Reset: restart with the same seed"), () => runs.restartRun()),
-    ownsRun && runItem(t("Branches"), t("the futures that you have left by acting in the past"), () => (dialogs.branches = true)),
+    ...Object.values(timeActions).map(({ name, detail, isPossible, run }) => isPossible() && runItem(name(), detail(), run)),
+    runItem(t("Speed"), t("play faster or slower"), () => preferences.setShowsAllControls(true)),
   );
 }
 

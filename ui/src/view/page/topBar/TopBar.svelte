@@ -3,16 +3,16 @@
   import Search from "@lucide/svelte/icons/search";
   import type { Snippet } from "svelte";
   import { t } from "../../../i18n";
-  import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import { shownViolation } from "../../playground/checks/shownViolation.svelte";
   import { dialogs } from "../../session/dialogs.svelte";
   import { focusTab } from "../../session/focusTab";
   import { panels } from "../../session/panels.svelte";
   import { contributions } from "../../session/contributions.svelte";
-  import { extensions } from "../../session/extensions";
   import { onScreen } from "../../session/onScreen.svelte";
   import { isSmallScreen } from "../../widgets/smallScreen";
   import LazyComponent from "../../widgets/LazyComponent.svelte";
+  import type { MenuItem } from "../../widgets/menuItem";
+  import { newRunItem, shareItem } from "../actions/barActions";
   import ModeSwitch from "./ModeSwitch.svelte";
 
   interface Props {
@@ -34,8 +34,11 @@
     if ((target as Element).closest("button:not(.settings *)")) menu.hidePopover();
   }
 
-  const seed = $derived(onScreen.config?.seed);
-  const lesson = $derived(contributions.of("follows") ? undefined : contributions.activity.lesson);
+  const newRun = $derived.by(() => {
+    const item = newRunItem();
+    return item && { ...item, detail: t("This run has seed {seed}. Start one with other stores, another seed or other options", { seed: onScreen.config!.seed }) };
+  });
+  const share = $derived(shareItem());
 
   const badges = $derived(contributions.allWith("badge"));
   const hasRunBadges = $derived((onScreen.config?.bugs.length ?? 0) > 0 || onScreen.checkResults.assumptionsViolated.length > 0 || shownViolation.violations.length > 0);
@@ -55,18 +58,8 @@
   </button>
 {/snippet}
 
-{#snippet newRun()}
-  {#if seed !== undefined && contributions.activity.ownsRun}
-    <button class="btn" type="button" title={t("This run has seed {seed}. Start one with other stores, another seed or other options", { seed })} disabled={!onScreen.can(Capability.RESET)} onclick={() => (dialogs.run = !extensions.isHeld())}>{t("New run")}</button>
-  {/if}
-{/snippet}
-
-{#snippet share()}
-  {#if lesson}
-    <button class="btn" type="button" onclick={() => (dialogs.shareLesson = true)}>{t("Share")}</button>
-  {:else if onScreen.capabilities.size > 0 && !contributions.activity.guided && !onScreen.isInferred}
-    <button class="btn" type="button" onclick={() => (dialogs.share = true)}>{onScreen.capabilities.has(Capability.EXPORT_RUN) ? t("Share") : t("Export")}</button>
-  {/if}
+{#snippet action(item: MenuItem | false)}
+  {#if item}<button class="btn" type="button" title={item.detail || undefined} disabled={item.refusal !== ""} onclick={item.run}>{item.name}</button>{/if}
 {/snippet}
 
 <header class={{ bare: isBare }} bind:offsetHeight={height}>
@@ -80,8 +73,8 @@
     <LazyComponent wanted={hasRunBadges} load={() => import("./RunBadges.svelte")} />
   </div>
   {#if !isSmallScreen()}{@render search()}{/if}
-  {#if hasRoomForNewRun}{@render newRun()}{/if}
-  {#if hasRoomForShare}{@render share()}{/if}
+  {#if hasRoomForNewRun}{@render action(newRun)}{/if}
+  {#if hasRoomForShare}{@render action(share)}{/if}
   <button id="open-menu" class="btn" type="button" popovertarget="page-menu"><MenuIcon aria-hidden="true" /><span>{t("Menu")}</span></button>
   <!-- The clicks are those of the buttons inside, which keys press too. -->
   <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions -->
@@ -90,8 +83,8 @@
       <div class="button-row">
         {@render uses()}
         {@render search()}
-        {#if !hasRoomForNewRun}{@render newRun()}{/if}
-        {#if !hasRoomForShare}{@render share()}{/if}
+        {#if !hasRoomForNewRun}{@render action(newRun)}{/if}
+        {#if !hasRoomForShare}{@render action(share)}{/if}
       </div>
     {/if}
     <LazyComponent wanted={wasMenuOpened} load={() => import("./PageMenu.svelte")} />

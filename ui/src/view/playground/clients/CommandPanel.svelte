@@ -193,8 +193,9 @@
     await sendActions(text, parsed);
   }
 
+  const Advice = $derived(contributions.of("advice"));
   const suggestion = $derived(
-    contributions.activity.ownsRun && onScreen.playing && !error ? suggestCommand(chosenRun.cluster, chosenRun.eventLog, onScreen.regionId, onScreen.nowMicros) : null,
+    contributions.activity.ownsRun && onScreen.playing && !error && !Advice ? suggestCommand(chosenRun.cluster, chosenRun.eventLog, onScreen.regionId, onScreen.nowMicros) : null,
   );
 
   /** The line stays until it is accepted, but is selected, so that whatever is typed next takes its place. */
@@ -400,6 +401,8 @@
       <p class="muted offer needs-user">{@render offered()}</p>
     {:else if confirmation}
       <p class="muted">{confirmation}</p>
+    {:else if Advice}
+      <Advice />
     {:else}
       <LazyComponent wanted={intervention.latest !== null || (sendsByForm() && !onScreen.playing)} load={() => import("./Outcome.svelte")}>
         {#snippet children(Outcome)}<Outcome intervention={intervention.latest} />{/snippet}

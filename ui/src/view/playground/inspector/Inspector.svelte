@@ -1,6 +1,6 @@
 <script lang="ts">
   import { t, tc } from "../../../i18n";
-  import { linkActions, messageActions } from "../../../model/command/menus";
+  import { messageActions } from "../../../model/command/menus";
   import type { MenuAction } from "../../../model/actions/membershipActions";
   import { findCommitStatus } from "../../../model/decisions/commit";
   import { describeMissingEntry, isSnapshotProbe, messageDetail, messageStatus, messageTitle, messageTypeName, storeName } from "../../../model/words/describe";
@@ -17,14 +17,12 @@
   import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import { historyCheck } from "../checks/historyCheck.svelte";
   import { openedRecording } from "../../session/openedRecording.svelte";
-  import { menuForChosenRuns } from "../../session/menuForChosenRuns";
   import { onScreen } from "../../session/onScreen.svelte";
   import { playback } from "../../session/playback";
   import { sharedSelection } from "../../session/sharedSelection.svelte";
   import LazyComponent from "../../widgets/LazyComponent.svelte";
+  import MenuButton from "../../widgets/MenuButton.svelte";
   import PropertyList, { termRow, type Row } from "../../widgets/PropertyList.svelte";
-  import ActionButtons from "./ActionButtons.svelte";
-  import OtherRunNote from "./OtherRunNote.svelte";
   import CommitBlockerList from "./CommitBlockerList.svelte";
   import PaperFieldTable from "./PaperFieldTable.svelte";
   import StoreDetails from "./StoreDetails.svelte";
@@ -114,10 +112,6 @@
       [t("held by"), formatSeries(storesWithEntry(cluster, selected.regionId, entry).map((s) => storeName(s.id)))],
     ];
   });
-
-  function linkButtons(a: number, b: number): readonly MenuAction[] {
-    return menuForChosenRuns((run) => linkActions(run, a, b, onScreen.can));
-  }
 </script>
 
 <LazyComponent wanted={sharedSelection.details === "why"} load={() => import("./Why.svelte")}>
@@ -128,9 +122,13 @@
 
 <div class="inspector" hidden={sharedSelection.details !== "properties"}>
   {#if selected.kind === "message" && message}
-    <PropertyList title={messageTitle(message)} more={why} rows={messageRows(message)}>
+    <PropertyList title={messageTitle(message)} rows={messageRows(message)}>
+      {#snippet more()}
+        {@render why()}
+        {const items = $derived(messageInFlight ? messageActions(messageInFlight, onScreen.can, onScreen.nowMicros) : [])}
+        {#if items.length > 0}<MenuButton label={t("More actions")} items={() => items} {onchoose} />{/if}
+      {/snippet}
       {#snippet actions()}
-        {#if messageInFlight}<ActionButtons actions={messageActions(messageInFlight, onScreen.can, onScreen.nowMicros)} {onchoose} />{/if}
         {#if paperFields}<div class="fields"><PaperFieldTable {...paperFields} /></div>{/if}
       {/snippet}
     </PropertyList>
@@ -166,9 +164,7 @@
   <LazyComponent wanted={selected.kind === "link"} load={() => import("./LinkDetails.svelte")}>
     {#snippet children(LinkDetails)}
       {#if selected.kind === "link"}
-        <LinkDetails a={selected.a} b={selected.b}>
-          {#snippet actions()}<ActionButtons actions={linkButtons(selected.a, selected.b)} {onchoose} /><OtherRunNote />{/snippet}
-        </LinkDetails>
+        <LinkDetails a={selected.a} b={selected.b} {onchoose} />
       {/if}
     {/snippet}
   </LazyComponent>

@@ -1,23 +1,27 @@
 <!-- A link in the inspector: the state of both directions, and its messages in flight. -->
 <script lang="ts">
-  import type { Snippet } from "svelte";
   import { t, tc } from "../../../i18n";
+  import { linkActions } from "../../../model/command/menus";
   import { describeNetwork, describeRareSettings, formatPercent, isUndelayedLiveLink, storeName, linkLabel } from "../../../model/words/describe";
   import { formatDuration, joinFacts } from "../../../model/words/format";
   import { linkState, type LinkState } from "../../../model/state/linkState";
   import { type Network } from "../../../pb/sessionpb/v1/fault_pb";
+  import { menuForChosenRuns } from "../../session/menuForChosenRuns";
   import { onScreen } from "../../session/onScreen.svelte";
+  import type { MenuItem } from "../../widgets/menuItem";
   import PropertyList, { termRow, type Row } from "../../widgets/PropertyList.svelte";
   import { termName } from "../../widgets/termName";
+  import OtherRunNote from "./OtherRunNote.svelte";
   import WhyLink from "./WhyLink.svelte";
 
   interface Props {
     a: number;
     b: number;
-    actions: Snippet;
+    onchoose: (item: MenuItem) => void;
   }
 
-  const { a, b, actions }: Props = $props();
+  const { a, b, onchoose }: Props = $props();
+  const items = $derived(menuForChosenRuns((run) => linkActions(run, a, b, onScreen.can)));
   const config = $derived(onScreen.config ?? null);
   const directions = $derived([linkState(config, a, b), linkState(config, b, a)]);
 
@@ -48,5 +52,20 @@
 </script>
 
 {#snippet why()}{#if directions.some((d) => d.cut || d.clogged)}<WhyLink about={{ kind: "link", a, b }} />{/if}{/snippet}
+{#snippet actions()}
+  <div class="button-row">
+    {#each items as item, at (at)}
+      <button class="btn" type="button" disabled={item.refusal !== ""} title={item.refusal || item.detail} onclick={() => onchoose(item)}>{item.name}</button>
+    {/each}
+  </div>
+  <OtherRunNote />
+{/snippet}
 <PropertyList title={t("Link {link}", { link: `${storeName(a)} – ${storeName(b)}` })} more={why} {actions} rows={rows(directions[0])} />
 <PropertyList title={t("Opposite direction")} rows={rows(directions[1])} />
+
+<style>
+  .button-row {
+    gap: 0.4rem;
+    margin-bottom: 0.6rem;
+  }
+</style>

@@ -95,7 +95,7 @@
       {/if}
     </span>
     <WhyLink about={{ kind: "store", id: store.id }} />
-    <span class="actions"><MenuButton label={t("More actions on {store}", { store: storeName(store.id) })} items={() => [...actions, ...inside, ...ticks]} {onchoose} /></span>
+    <MenuButton label={t("More actions on {store}", { store: storeName(store.id) })} items={() => [...actions, ...inside, ...ticks]} {onchoose} />
   </h2>
   <OtherRunNote />
   {#if !store.up || store.outOfReach}
@@ -292,12 +292,6 @@
 {/if}
 
 <style>
-  .actions {
-    display: inline-block;
-    margin-left: 0.4rem;
-    vertical-align: middle;
-  }
-
   p {
     margin: 0.3rem 0 0;
   }

@@ -8,8 +8,10 @@
   import RotateCcw from "@lucide/svelte/icons/rotate-ccw";
   import StepBack from "@lucide/svelte/icons/step-back";
   import StepForward from "@lucide/svelte/icons/step-forward";
+  import type { Component } from "svelte";
+  import type { ClassValue } from "svelte/elements";
   import { MediaQuery } from "svelte/reactivity";
-  import { t, tc } from "../../../i18n";
+  import { t } from "../../../i18n";
   import { Capability } from "../../../pb/sessionpb/v1/session_pb";
   import { speeds, speedLabel } from "../../session/playbackSpeeds";
   import { contributions } from "../../session/contributions.svelte";
@@ -20,18 +22,13 @@
   import { runs } from "../../session/runs";
   import { stepping } from "../../session/stepping.svelte";
   import { arrangement } from "../../session/shell/arrangement.svelte";
-  import { reportMissingPart } from "../../session/shell/controls.svelte";
-  import { canPressStep, pressStep } from "../../session/shell/pressStep";
   import LazyComponent from "../../widgets/LazyComponent.svelte";
   import { repeatWhileHeld } from "../../widgets/repeatWhileHeld";
   import PlaybackPosition from "./PlaybackPosition.svelte";
+  import { isMoving, timeActions, type TimeAction } from "./timeActions";
 
   const Strip = $derived(contributions.activity.strip);
-  const canStep = $derived(onScreen.can(Capability.STEP));
-  const canPlay = $derived(onScreen.can(Capability.PLAY));
-  const canGoBack = $derived(onScreen.can(Capability.GO_BACK));
-  const atStart = $derived(onScreen.seq <= 1);
-  const atHead = $derived(onScreen.seq >= onScreen.headSeq);
+  const { play, step, back, tick, nextMessage, nextEvent, previousEvent, first, newest, reset, branches } = timeActions;
   const speed = $derived(speeds[onScreen.speedIndex]);
 
   const isNarrow = new MediaQuery("max-width: 34rem");
@@ -39,8 +36,6 @@
   const showsAll = $derived(preferences.showsAllControls);
   /** Without Step, these are the only way to go on by hand. */
   const showsFineSteps = $derived(showsAll || !stepping.isOffered);
-  /** A step plays in several legs, and pauses between them. */
-  const isMoving = $derived(onScreen.playing || stepping.isMoving);
 
   const branchesTotal = $derived(runs.shownBranches.length);
   /** A press outside the panel closes it before the button is clicked. */
@@ -48,42 +43,26 @@
   let branchesButton: HTMLButtonElement | undefined = $state();
 </script>
 
+{#snippet button(action: TimeAction, look: ClassValue, Icon?: Component)}
+  <button class={["btn", look, { icon: Icon }]} type="button" aria-label={Icon && action.name()} title={action.detail()} disabled={!action.isPossible()} onclick={() => action.run()}>
+    {#if Icon}<Icon aria-hidden="true" />{:else}{action.name()}{/if}
+  </button>
+{/snippet}
+
 {#snippet fineSteps()}
-  <button class="btn step" type="button" title={t("Run until a message is delivered or lost (M)")} disabled={!canStep} onclick={() => void playback.nextMessage()}>{t("Next message")}</button>
-  <button class="btn icon" type="button" aria-label={t("Previous event")} title={t("Previous event (←)")} disabled={!canGoBack || atStart} onclick={() => void playback.previousEvent()}><StepBack aria-hidden="true" /></button>
-  <button class="btn icon" type="button" aria-label={t("Next event")} title={t("Next event (→)")} disabled={!canStep} onclick={() => void playback.nextEvent()}><StepForward aria-hidden="true" /></button>
+  {@render button(nextMessage, "step")}
+  {@render button(previousEvent, "", StepBack)}
+  {@render button(nextEvent, "", StepForward)}
 {/snippet}
 
 <!-- The main buttons never move: whatever comes and goes is beside the strip of the run. -->
 <div class={["controls", { all: showsAll, brief: !showsFineSteps && !Strip && arrangement.hasSheets }]} role="group" aria-label={t("Time")}>
   <div class="keys">
-    {#if stepping.isOffered}
-      <button
-        class="btn step"
-        type="button"
-        title={t("Back to the previous moment (B)")}
-        disabled={!canPressStep("back")}
-        onclick={() => pressStep("back").catch(reportMissingPart)}
-      >
-        {tc("button that goes to the previous moment", "Back")}
-      </button>
-    {/if}
-    <button class={["btn icon play", { main: !stepping.isOffered }]} type="button" aria-label={isMoving ? t("Pause") : t("Play")} title={isMoving ? t("Pause (Space)") : t("Play (Space)")} disabled={!canPlay} onclick={() => playback.toggle()}>
-      {#if isMoving}<Pause aria-hidden="true" />{:else}<Play aria-hidden="true" />{/if}
-    </button>
-    {#if stepping.isOffered}
-      <button
-        class="btn step primary"
-        type="button"
-        title={t("Go to the next moment that matters (S)")}
-        disabled={!canPressStep("forward")}
-        onclick={() => pressStep("forward").catch(reportMissingPart)}
-      >
-        {tc("button that goes to the next moment", "Step")}
-      </button>
-    {/if}
+    {#if stepping.isOffered}{@render button(back, "step")}{/if}
+    {@render button(play, ["play", { main: !stepping.isOffered }], isMoving() ? Pause : Play)}
+    {#if stepping.isOffered}{@render button(step, "step primary")}{/if}
     {#if !onScreen.isInferred}
-      <button class="btn step" type="button" title={t("Advance every running store by one tick; hold to repeat (T)")} disabled={!canStep} {@attach repeatWhileHeld(() => playback.tick())}>{tc("button that runs to the next tick", "Tick")}</button>
+      <button class="btn step" type="button" title={tick.detail()} disabled={!tick.isPossible()} {@attach repeatWhileHeld(tick.run)}>{tick.name()}</button>
     {/if}
     <button class="btn icon" type="button" aria-label={t("More controls")} title={t("More controls: single events, speed, reset and branches")} aria-expanded={showsAll} onclick={() => preferences.setShowsAllControls(!showsAll)}><Ellipsis aria-hidden="true" /></button>
     {#if showsFineSteps && !isNarrow.current}{@render fineSteps()}{/if}
@@ -100,7 +79,7 @@
       value={onScreen.speedIndex}
       aria-label={t("Speed")}
       aria-valuetext={speedLabel(speed)}
-      disabled={!canPlay}
+      disabled={!play.isPossible()}
       oninput={(e) => playback.setSpeed(e.currentTarget.valueAsNumber)}
     />
   </div>
@@ -109,20 +88,20 @@
       <LazyComponent wanted={!Strip} load={() => import("./overview/RunOverview.svelte")} />
       <Strip />
     </div>
-    {#if showsAll}<button class="btn icon compact" type="button" aria-label={t("First event")} title={t("First event")} disabled={!canGoBack || atStart} onclick={() => void playback.seek(1)}><ChevronFirst aria-hidden="true" /></button>{/if}
+    {#if showsAll}{@render button(first, "compact", ChevronFirst)}{/if}
     <!-- Its place is kept, so that the strip does not change its width while the user drags into the past. -->
-    <div class="newest">{#if showsAll || onScreen.inPast}<button class="btn icon compact" type="button" aria-label={t("Newest event")} title={t("Newest event")} disabled={!canGoBack || atHead} onclick={() => void playback.newest()}><ChevronLast aria-hidden="true" /></button>{/if}</div>
-    {#if showsAll && !onScreen.lacks(Capability.RESET)}<button class="btn icon compact" type="button" aria-label={t("Reset")} title={t("Reset: restart with the same seed")} disabled={onScreen.condition.kind === "loading" || onScreen.condition.kind === "replaying"} onclick={() => void runs.restartRun()}><RotateCcw aria-hidden="true" /></button>{/if}
+    <div class="newest">{#if showsAll || onScreen.inPast}{@render button(newest, "compact", ChevronLast)}{/if}</div>
+    {#if showsAll && !onScreen.lacks(Capability.RESET)}{@render button(reset, "compact", RotateCcw)}{/if}
     {#if contributions.activity.ownsRun && (showsAll || dialogs.branches || branchesTotal > 1)}
       <button
         class="btn icon compact"
         type="button"
         id="branches-button"
-        aria-label={t("Branches")}
+        aria-label={branches.name()}
         title={t("Branches, and two futures side by side")}
         aria-haspopup="dialog"
         aria-expanded={dialogs.branches}
-        disabled={!canGoBack}
+        disabled={!branches.isPossible()}
         bind:this={branchesButton}
         onpointerdown={() => (wasOpen = dialogs.branches)}
         onkeydown={() => (wasOpen = dialogs.branches)}
