@@ -14,7 +14,7 @@ export interface Suggestion {
 }
 
 /** Nothing has happened for this long. */
-const quietMicrosMin = 1_500_000;
+export const quietMicrosMin = 1_500_000;
 
 /** When the latest command, fault or election was; Infinity while a client is at work. */
 export function busyUntilMicros({ config }: Cluster, { operations, marks, elections }: EventLog): number {
@@ -22,13 +22,9 @@ export function busyUntilMicros({ config }: Cluster, { operations, marks, electi
   return Math.max(operations.at(-1)?.operation.endedMicros ?? 0, marks.at(-1)?.timeMicros ?? 0, elections.at(-1)?.timeMicros ?? 0);
 }
 
-export function isQuiet(cluster: Cluster, eventLog: EventLog, nowMicros: number): boolean {
-  return nowMicros >= busyUntilMicros(cluster, eventLog) + quietMicrosMin;
-}
-
 /** null while something is happening, and after everything has been tried. */
 export function suggestCommand(cluster: Cluster, eventLog: EventLog, regionId: number, nowMicros: number): Suggestion | null {
-  if (!isQuiet(cluster, eventLog, nowMicros)) return null;
+  if (nowMicros < busyUntilMicros(cluster, eventLog) + quietMicrosMin) return null;
 
   const { operations, marks } = eventLog;
   const leader = findLeader(cluster, regionId);

@@ -11,7 +11,7 @@
 <p class={{ alone: dare.isNew }} role="status">
   {#if dare.isMet}
     <b class="good">{t("You have made two leaders.")}</b>
-    {t("That is safe: the older one has no majority to confirm a write.")}
+    {t("That is safe: the older one can confirm no write.")}
   {:else}
     <b>{t("Can you make two leaders?")}</b>
     {t("Hint: a leader that is cut off misses the next election.")}

@@ -1,4 +1,5 @@
-import { busyUntilMicros, isQuiet } from "../../../model/command/suggestion";
+import { busyUntilMicros, quietMicrosMin } from "../../../model/command/suggestion";
+import { eventAt } from "../../../model/eventLog/eventLog";
 import { displayRole } from "../../../model/state/members";
 import { findPeer } from "../../../model/state/regions";
 import { extensions } from "../../session/extensions";
@@ -8,6 +9,13 @@ import TwoLeadersDare, { dare } from "./TwoLeadersDare.svelte";
 
 const countLeaders = (): number =>
   onScreen.cluster.stores.filter((store) => displayRole(store, findPeer(store, onScreen.regionId)) === "leader").length;
+
+/** The user has had the time to read what has come of their latest action. */
+function isAtRest(): boolean {
+  const { cluster, eventLog, nowMicros, playing } = onScreen;
+  const actedMicros = eventAt(eventLog, intervention.latest?.throughSeq ?? 0)?.timeMicros ?? 0;
+  return playing && nowMicros >= Math.max(actedMicros, busyUntilMicros(cluster, eventLog)) + quietMicrosMin;
+}
 
 /**
  * Shows the dare at once, and again whenever its run has come to rest. Once it is met, it says so until the user's next action.
@@ -25,7 +33,6 @@ export function offerDare(isRunShown: () => boolean, beganMicros: number): void 
       else [dare.isMet, winningAction] = [countLeaders() > 1, intervention.latest];
     });
 
-    const isAtRest = (): boolean => onScreen.playing && isQuiet(onScreen.cluster, onScreen.eventLog, onScreen.nowMicros);
     const isShown = $derived(!isOver && isRunShown() && (dare.isNew || dare.isMet || isAtRest()));
     $effect(() => (isShown ? extensions.use({ advice: TwoLeadersDare }) : undefined));
   });
