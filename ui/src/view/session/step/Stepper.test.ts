@@ -166,3 +166,22 @@ test("a waiting command's hint is the only one in its row", async () => {
   expect(textOf()).toContain("Play until it is answered");
   expect(textOf()).not.toContain("Click a message");
 });
+
+test("a search that has been cancelled does not ask its searcher again, whose component may be gone", async () => {
+  await elect();
+  const { LookAhead } = await import("./lookAhead");
+  const [lookAhead, search] = [new LookAhead(), new AbortController()];
+  const asked: boolean[] = [];
+  const searcher = {
+    // It has read everything, so the search goes on to wait for the copy of the run.
+    cluster: { ...onScreen.cluster, seq: Infinity },
+    readThrough: () => searcher,
+    settledAfter() {
+      asked.push(search.signal.aborted);
+      queueMicrotask(() => (search.abort(), lookAhead.stop()));
+      return undefined;
+    },
+  };
+  expect(await lookAhead.find(onScreen.seq, () => searcher, search.signal, Infinity)).toBeNull();
+  expect(asked).toEqual([false]);
+});

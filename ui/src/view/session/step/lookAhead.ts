@@ -100,6 +100,7 @@ export class LookAhead {
       if (moment || givesUp) return { seq: moment?.seq ?? seq, events, isFound: moment !== undefined, isSettled: true };
       if (seq < events.lastSeq) await new Promise((resolve) => setTimeout(resolve));
       else if (!copy || !(await this.#runFurther(copy, timeMicros, nowMicros))) {
+        if (signal.aborted) break;
         const hasClients = copy && reader.cluster.config?.workloads.length;
         const { lastChangeSeq = 0 } = reader;
         const change = copy && !hasClients && lastChangeSeq > from ? { seq: lastChangeSeq } : undefined;
