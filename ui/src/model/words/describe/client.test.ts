@@ -97,7 +97,7 @@ describe("the user's earlier commands", () => {
       "put city Bern: outcome unknown",
       "put city Rome: failed",
     ]);
-    expect(countEarlier(clientOf(...operations).earlier)).toBe("+2 open, 2 failed");
+    expect(countEarlier(clientOf(...operations).earlier)).toBe("+2 open, 1 unknown, 1 failed");
   });
 
   it("lose a failed one when the user sends it again", () => {

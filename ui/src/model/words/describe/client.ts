@@ -162,11 +162,14 @@ function listEarlier(mine: readonly Operation[], shown: Operation | null): Earli
   });
 }
 
-/** For where there is no room to list them: "+2 open, 1 failed". */
+/** For where there is no room to list them: "+2 open, 1 failed". A write whose outcome is unknown has not failed: it may still take effect. */
 export function countEarlier(earlier: readonly EarlierCommand[]): string {
-  const open = earlier.filter(({ tone }) => tone === "waiting").length;
-  const failed = earlier.length - open;
-  return `+${joinFacts([open > 0 && t("{number} open", { number: open }), failed > 0 && t("{number} failed", { number: failed })])}`;
+  const [open, unknown, failed] = ["waiting", "unsure", "bad"].map((tone) => earlier.filter((each) => each.tone === tone).length);
+  return `+${joinFacts([
+    open > 0 && t("{number} open", { number: open }),
+    unknown > 0 && t("{number} unknown", { number: unknown }),
+    failed > 0 && t("{number} failed", { number: failed }),
+  ])}`;
 }
 
 function describeTraffic(traffic: Traffic | null): Pick<Client, "tone" | "answer"> & Partial<Client> {

@@ -112,7 +112,8 @@
     for (const [at, { command, state, tone }] of earlier.entries()) {
       const texts = widthOf(earlierTexts[at]) <= inner ? [earlierTexts[at]] : [fitText(command, inner, widthOf), state];
       const countLines = at < earlier.length - 1 ? 1 : 0;
-      if (listed.length + texts.length + countLines > linesMax) return [...listed, lineOf(countEarlier(earlier.slice(at)), tone)];
+      if (listed.length + texts.length + countLines > linesMax)
+        return [...listed, lineOf(fitText(countEarlier(earlier.slice(at)), inner, widthOf), tone)];
       listed.push(...texts.map((text) => lineOf(text, tone)));
     }
     return listed;
