@@ -27,8 +27,8 @@ async function findIntroduction(): Promise<RecordedLesson | null> {
   return classes?.isOpen ? null : recorded;
 }
 
-/** Resolves when the reader leaves it, and the page is there to take its place. */
-async function introduce(recorded: RecordedLesson): Promise<Exit | null> {
+/** Shows the introduction, and starts the page when its reader leaves. */
+async function introduce(recorded: RecordedLesson, lacksLanguage: boolean): Promise<void> {
   let introduction!: ReturnType<typeof mount>;
   const left = new Promise<Exit | null>((onexit) => {
     introduction = mount(Introduction, { target, props: { recorded, onexit } });
@@ -37,17 +37,17 @@ async function introduce(recorded: RecordedLesson): Promise<Exit | null> {
   // A failure is explained once the reader needs the page.
   loadPage().then((page) => page.loadRest(), console.warn);
   const exit = await left;
-  await loadPage();
-  await unmount(introduction);
-  return exit;
+  const page = await loadPage();
+  // While the playground repeats the reader's run, it would show a cluster that has lost everything.
+  if (!exit?.dare) await unmount(introduction);
+  await (exit ? page.startAfter(exit, target, lacksLanguage) : page.start(target, lacksLanguage));
+  if (exit?.dare) await unmount(introduction);
 }
 
 async function start(): Promise<void> {
   const tag = chooseLanguage(address.search());
   const [hasLanguage, recorded] = await Promise.all([tag === "en" || language.loadFirst(tag), findIntroduction()]);
-  const exit = recorded && (await introduce(recorded));
-  const page = await loadPage();
-  await (exit ? page.startAfter(exit, target, !hasLanguage) : page.start(target, !hasLanguage));
+  await (recorded ? introduce(recorded, !hasLanguage) : (await loadPage()).start(target, !hasLanguage));
 }
 
 keepSecretsOverReloads(address.reload);

@@ -135,6 +135,10 @@ test("the search finds actions, panels, scenes and lessons by their description"
     ["kill", /^crash S/],
     ["advance one tick", /^Tick/],
     ["play", /^Play\s*Time/],
+    ["member that does not vote", /^add learner/],
+    ["save", /^Share/],
+    ["screenshot", /^Share/],
+    ["latest", /^Newest event/],
     ["projector", /^Present/],
     ["split vote", /^Split vote\s*Scene/],
     ["explain logs", /^Explain logs/],
@@ -156,7 +160,7 @@ test("what the search has found is carried out, by keyboard alone", async ({ pla
     await page.keyboard.press("/");
     await expect(page.getByRole("combobox", { name: /^Search for/ })).toBeFocused();
     await page.keyboard.type(words);
-    await expect(page.getByRole("option", { selected: true })).toHaveText(first);
+    await expect(page.getByRole("dialog").getByRole("option", { selected: true })).toHaveText(first);
     await page.keyboard.press("Enter");
   };
   await playground.command.blur();
@@ -168,6 +172,11 @@ test("what the search has found is carried out, by keyboard alone", async ({ pla
   await page.keyboard.press("Escape");
   await take("rules", /^Rules\s*Panels/);
   await expect(page.getByRole("tab", { selected: true })).toHaveText("Rules");
+  await take("speed", /^Speed/);
+  await expect(page.getByRole("slider", { name: "Speed" })).toBeFocused();
+  await page.getByRole("slider", { name: "Speed" }).blur();
+  await take("linearizable", /^Check linearizability/);
+  await playground.button("Close the result").waitFor();
   await take("branches", /^Branches/);
   await playground.button("Try both").waitFor();
   await page.keyboard.press("Escape");
@@ -204,10 +213,13 @@ withServer("typing outside a field does not harm a live cluster", async ({ devic
   await playground.store(/^S2, down/).waitFor({ state: "attached" });
 });
 
-withServer("the search finds what a live cluster has instead of Share", async ({ device }) => {
+withServer("on a live cluster, the search refuses Reset, and finds Export", async ({ device }) => {
   const playground = new Playground(await device());
   await playground.page.goto("./#live");
   await playground.leaderName();
+  await search(playground, "reset");
+  await expect(playground.page.getByRole("option", { name: /^Reset.*Not now/ })).toBeDisabled();
+  await playground.page.keyboard.press("Escape");
   await search(playground, "export");
   await playground.page.getByRole("option", { name: /^Export/ }).click();
   await expect(playground.page.getByRole("dialog", { name: "Export" })).toBeVisible();

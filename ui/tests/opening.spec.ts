@@ -30,9 +30,24 @@ test.describe("the introduction", () => {
     await expect(page.getByRole("status")).toHaveText("Loading…");
     await (await rest).continue();
     await expect(page.getByRole("progressbar", { name: /download/ })).toBeVisible();
+    // The reader's cluster stays in view until the playground has the same.
+    await expect(page.getByRole("button", { name: /^S3 on the stage.*leader/ })).toBeVisible();
+    await expect(playground.button("Step")).toBeHidden();
     await expect.poll(() => core.length).toBe(1);
     await core[0].continue();
+    await playground.button("Step").waitFor();
+    expect(await page.getByRole("button", { name: /^S3 on the stage.*leader/ }).count()).toBe(1);
     await expect(page.getByRole("region", { name: "Client" })).toContainText("Can you make two leaders?");
+  });
+
+  test("makes way for the page's explanation if the core cannot be loaded", async ({ page, playground, consoleLog }) => {
+    consoleLog.allow(/ERR_FAILED/);
+    await page.route(/raftplay-.*\.wasm$/, (route) => route.abort());
+    await page.goto("./");
+    await playIntroduction(page);
+    await playground.button("Let me try things").click();
+    await expect(page.getByText("The simulation could not be loaded")).toBeVisible();
+    await expect(playground.button("Skip")).toHaveCount(0);
   });
 
   test("has a dare that returns after other actions, and ends with the action after the leader is cut off", async ({
@@ -45,9 +60,11 @@ test.describe("the introduction", () => {
     await playground.button("Let me try things").click();
     const dare = page.getByRole("status").filter({ hasText: "two leaders" });
     await expect(dare).toContainText("Can you make two leaders?");
-    await page.getByRole("button", { name: /^S1 is down Restart/ }).click();
+    await playground.atStore("S2", "Crash");
     await expect(dare).toHaveCount(0);
-    await whileTimePasses(page, () => expect(dare).toContainText("Can you make two leaders?"));
+    await whileTimePasses(page, () => expect(dare).toContainText("takes more running stores"));
+    await playground.atStore("S1", "Restart");
+    await whileTimePasses(page, () => expect(dare).toContainText("a leader that is cut off"));
     await expect(dare).toBeInViewport({ ratio: 1 });
 
     await playground.atStore("S3", "Cut off");

@@ -164,6 +164,8 @@
     padding: 0.3rem;
     border-radius: 0.6rem;
     outline: none;
+    font-size: 1rem;
+    font-weight: 400;
   }
 
   button {

@@ -7,6 +7,8 @@ export interface MenuItem extends MenuAction {
   readonly run?: () => void;
   /** `run` sends actions. */
   readonly changesCluster?: boolean;
+  /** Other words by which the search finds it. */
+  readonly keywords?: string;
 }
 
 export function runItem(name: string, detail: string, run: () => unknown, refusal = ""): MenuItem {

@@ -229,6 +229,17 @@
     min-height: 100dvh;
   }
 
+  /* The page gets ready out of sight. It only shows how much of the core has arrived. */
+  .introduction ~ :global(.app) {
+    position: fixed;
+    inset: 0;
+    visibility: hidden;
+
+    :global(:has(> progress)) {
+      visibility: visible;
+    }
+  }
+
   header {
     display: flex;
     align-items: baseline;

@@ -6,6 +6,12 @@
 
 <script lang="ts">
   import { t } from "../../../i18n";
+  import { onScreen } from "../../session/onScreen.svelte";
+
+  const { stores } = $derived(onScreen.cluster);
+  const running = $derived(stores.filter(({ up }) => up).length);
+  /** The stores that run beside the leader could not elect another one. */
+  const lacksStores = $derived(running < stores.length && running - 1 <= stores.length / 2);
 </script>
 
 <p class={{ alone: dare.isNew }} role="status">
@@ -14,7 +20,7 @@
     {t("That is safe: the older one can confirm no write.")}
   {:else}
     <b>{t("Can you make two leaders?")}</b>
-    {t("Hint: a leader that is cut off misses the next election.")}
+    {lacksStores ? t("Hint: that takes more running stores. Restart one.") : t("Hint: a leader that is cut off misses the next election.")}
   {/if}
 </p>
 

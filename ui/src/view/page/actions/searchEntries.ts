@@ -1,4 +1,5 @@
 /** Everything that the search can find, as it applies to the place and the instant that the page shows. */
+import { flushSync } from "svelte";
 import { say, t, tc } from "../../../i18n";
 import { translateCatalog, type Catalog, type CatalogItem } from "../../../lesson/catalog";
 import { commandNamed } from "../../../model/command/definitions";
@@ -12,6 +13,7 @@ import { bugGroups, bugDescriptions, isExamChange } from "../../../model/words/d
 import { ruleGroups } from "../../../model/words/rules/figure2";
 import { Capability } from "../../../pb/sessionpb/v1/session_pb";
 import { isStaticSite } from "../../../source/staticSite";
+import { historyCheck } from "../../playground/checks/historyCheck.svelte";
 import { clusterItems } from "../../playground/cluster/ClusterMenu.svelte";
 import { randomFaults } from "../../playground/cluster/randomFaults.svelte";
 import { loadScene, sceneFailure } from "../../playground/newRun/loadScene";
@@ -42,11 +44,12 @@ const inGroup = ({ title, items }: ActionGroup): PageEntry[] => items.map((item)
 function topBarItems(): MenuItem[] {
   const { ownsRun, holds } = contributions.activity;
   const go = (route: Route) => (): unknown => router.navigate(route);
+  const share = shareItem();
   const otherTheme = preferences.theme === "dark" ? "light" : "dark";
   return offered(
     newRunItem(),
     canStartRuns() && runItem(t("Pre-vote and check quorum"), t("turn them on or off in a new run"), openNewRun),
-    shareItem(),
+    share && { ...share, keywords: t("export, import, save, download, screenshot, picture") },
     !holds && !ownsRun && runItem(t("Playground"), t("a simulated cluster that you can break"), go(router.playground)),
     !holds && runItem(t("Learn"), t("lessons, challenges, homework and classes"), go(lessonRoute())),
     !holds && !isStaticSite && runItem(t("Live cluster"), t("stores with real disks and sockets"), go({ kind: "live" })),
@@ -55,12 +58,20 @@ function topBarItems(): MenuItem[] {
   );
 }
 
+/** Those that do not apply are listed too. Otherwise "tick" would find only a fault of the clock. */
 function timeItems(): MenuItem[] {
-  if (!contributions.shows("timeline")) return [];
-  return offered(
-    ...Object.values(timeActions).map(({ name, detail, isPossible, run }) => isPossible() && runItem(name(), detail(), run)),
-    runItem(t("Speed"), t("play faster or slower"), () => preferences.setShowsAllControls(true)),
-  );
+  const hasControls = contributions.shows("timeline");
+  const refusal = (isPossible: boolean): string => (isPossible ? "" : t("it does not apply to what the page shows"));
+  const showSpeed = (): void => {
+    flushSync(() => preferences.setShowsAllControls(true));
+    document.getElementById("speed")?.focus();
+  };
+  return [
+    ...Object.values(timeActions).map(({ name, detail, isPossible, run }) =>
+      runItem(name(), detail(), run, refusal(hasControls && isPossible())),
+    ),
+    runItem(t("Speed"), t("play faster or slower"), showSpeed, refusal(hasControls && arrangement.layout !== "present")),
+  ];
 }
 
 function storeEntries(): PageEntry[] {
@@ -81,7 +92,7 @@ function commandEntries(): PageEntry[] {
   const storeIds = cluster.stores.map(({ id }) => id);
   const fit = fitExamples({ cluster, regionId, nextStoreId: nextStoreId({ storeIds, storesMax }), isPaused: !playing });
   const otherWords = {
-    "add learner": t("non-voting member, no vote, observer"),
+    "add learner": t("non-voting member that does not vote, no vote, observer"),
     loss: t("packet loss, lossy network, drop a share of all messages"),
     clock: t("clock skew, drift, fast, slow"),
   };
@@ -98,6 +109,11 @@ function commandEntries(): PageEntry[] {
   });
 }
 
+function checkHistory(): void {
+  panels.open("clients");
+  void historyCheck.run();
+}
+
 function clusterEntries(): PageEntry[] {
   if (!contributions.shows("commands") || onScreen.isInferred) return [];
   const random = t("Stores crash and return, and the network splits and heals, while a client writes. The run pauses at a violation");
@@ -108,7 +124,8 @@ function clusterEntries(): PageEntry[] {
     ...clusterItems(),
     randomFaults.isPossible && !randomFaults.isOn && runItem(t("Random faults"), random, () => randomFaults.start()),
     panels.tabs.includes("clients") &&
-      runItem(t("Check linearizability"), t("whether the history of all commands is consistent"), () => panels.open("clients")),
+      onScreen.can(Capability.GET_HISTORY) &&
+      runItem(t("Check linearizability"), t("whether the history of all commands is consistent"), checkHistory),
     onScreen.can(Capability.CHECK_RECOVERY) && runItem(t("Will it recover?"), recovers, () => (dialogs.recovery = true)),
   );
   const ofCluster = arrangement.layout === "playground" ? inGroup({ title: t("Cluster"), items }) : [];

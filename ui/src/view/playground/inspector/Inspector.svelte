@@ -88,6 +88,8 @@
       const ended = t("{time}, after {duration}", { time: formatSeconds(flight.endMicros), duration: formatDuration(flight.endMicros - m.sentMicros) });
       if (flight.isReplaced) rows.push([tc("at a time", "reversed"), ended]);
       else rows.push(flight.outcome === "lost" ? termRow("lost", ended) : [tc("at a time", "delivered"), ended]);
+    } else if (!messageInFlight && flight && flight.sentSeq > onScreen.seq) {
+      rows.push([t("status"), t("not sent yet")]);
     } else {
       const now = messageInFlight ?? m;
       const status = messageStatus(cluster, now, onScreen.nowMicros);

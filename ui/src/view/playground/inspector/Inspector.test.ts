@@ -2,12 +2,12 @@ import { fireEvent } from "@testing-library/dom";
 import { expect, test } from "vitest";
 import { click, elect, find, findAll, send, settle, textOf, usePage } from "../../../../tools/testing/page";
 import { onScreen } from "../../session/onScreen.svelte";
-import { sharedSelection } from "../../session/sharedSelection.svelte";
+import { panels } from "../../session/panels.svelte";
 
 usePage();
 
 async function detailsOf(id: number): Promise<string> {
-  sharedSelection.select({ kind: "message", id });
+  panels.inspect({ kind: "message", id });
   await settle();
   return textOf(find("tabpanel", /^Details/));
 }
@@ -26,4 +26,13 @@ test("the details of a reversed vote name its original, which is not called lost
   const details = await detailsOf(original);
   expect(details).toMatch(/reversed ?[\d.]+ s, after/i);
   expect(details).not.toMatch(/lost/i);
+});
+
+test("a message is not on its way before it is sent", async () => {
+  await elect();
+  await send("put city Lima");
+  const { id } = onScreen.cluster.messages.at(-1)!;
+  expect(await detailsOf(id)).toMatch(/status ?arrives in/i);
+  await click("First event");
+  expect(await detailsOf(id)).toMatch(/status ?not sent yet/i);
 });

@@ -37,6 +37,10 @@
   /** Without Step, these are the only way to go on by hand. */
   const showsFineSteps = $derived(showsAll || !stepping.isOffered);
 
+  let overview: HTMLElement;
+  /** Its button is gone or disabled afterwards, so the focus goes to the strip. */
+  const toNewest: TimeAction = { ...newest, run: () => (overview.querySelector<HTMLElement>("[role=slider]")?.focus(), newest.run()) };
+
   const branchesTotal = $derived(runs.shownBranches.length);
   /** A press outside the panel closes it before the button is clicked. */
   let wasOpen = false;
@@ -72,6 +76,7 @@
   <div class="speed" title={t("Speed")}>
     <span class="mono value" aria-hidden="true">{speedLabel(speed)}</span>
     <input
+      id="speed"
       type="range"
       min="0"
       max={speeds.length - 1}
@@ -84,13 +89,13 @@
     />
   </div>
   <div class="run">
-    <div class="overview">
+    <div class="overview" bind:this={overview}>
       <LazyComponent wanted={!Strip} load={() => import("./overview/RunOverview.svelte")} />
       <Strip />
     </div>
     {#if showsAll}{@render button(first, "compact", ChevronFirst)}{/if}
     <!-- Its place is kept, so that the strip does not change its width while the user drags into the past. -->
-    <div class="newest">{#if showsAll || onScreen.inPast}{@render button(newest, "compact", ChevronLast)}{/if}</div>
+    <div class="newest">{#if showsAll || onScreen.inPast}{@render button(toNewest, "compact", ChevronLast)}{/if}</div>
     {#if showsAll && !onScreen.lacks(Capability.RESET)}{@render button(reset, "compact", RotateCcw)}{/if}
     {#if contributions.activity.ownsRun && (showsAll || dialogs.branches || branchesTotal > 1)}
       <button

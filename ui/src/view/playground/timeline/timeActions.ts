@@ -65,7 +65,7 @@ export const timeActions = {
   first: { name: () => t("First event"), detail: () => t("rewind to the start"), isPossible: hasPast, run: () => playback.seek(1) },
   newest: {
     name: () => t("Newest event"),
-    detail: () => t("return from the past"),
+    detail: () => t("return from the past to now, the latest instant"),
     isPossible: () => canGoBack() && onScreen.seq < onScreen.headSeq,
     run: () => playback.newest(),
   },

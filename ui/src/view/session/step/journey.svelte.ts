@@ -2,6 +2,7 @@
 import { t } from "../../../i18n";
 import { momentMicrosMax } from "../../../model/words/moments/moments";
 import { SourceKind } from "../../../pb/sessionpb/v1/session_pb";
+import { until } from "../../widgets/until.svelte";
 import { commands } from "../commands";
 import { notices } from "../notices.svelte";
 import { onScreen } from "../onScreen.svelte";
@@ -132,14 +133,4 @@ async function playLeg(leg: Leg, signal: AbortSignal): Promise<void> {
   await commands.request({ case: "play", value: leg });
   await until(() => !onScreen.playing);
   end();
-}
-
-async function until(holds: () => boolean): Promise<void> {
-  let stop = (): void => {};
-  await new Promise<void>((resolve) => {
-    stop = $effect.root(() => {
-      $effect(() => void (holds() && resolve()));
-    });
-  });
-  stop();
 }
