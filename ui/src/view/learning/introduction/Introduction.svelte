@@ -159,7 +159,7 @@
 <div class="introduction">
   <header>
     <p><b translate="no">raftplay</b> <span class="muted">{t("A playground for Raft consensus")}</span></p>
-    <button class="as-link" type="button" onclick={() => leave({ route: ownRun })}>{t("Skip")}</button>
+    <button class="as-link" type="button" disabled={isLeaving} onclick={() => leave({ route: ownRun })}>{t("Skip")}</button>
   </header>
   <section aria-label={t("Lesson")}>
     <h1 aria-live="polite">{@render say(question?.text ?? told.headline)}</h1>
@@ -181,13 +181,16 @@
         <button
           class="btn primary"
           type="button"
+          disabled={isLeaving}
           onclick={() => leave({ route: ownRun, dare: { run: recorded.run, endMicros: Number(status.nowMicros), origin: title } })}
           {@attach focus}
         >
           {t("Let me try things")}
         </button>
-        <button class="btn" type="button" onclick={() => leave({ route: lessonRoute(followingLesson) })}>{t("Why does that work?")}</button>
-        <button class="btn" type="button" onclick={() => leave({ route: lessonRoute() })}>{t("I know Raft")}</button>
+        <button class="btn" type="button" disabled={isLeaving} onclick={() => leave({ route: lessonRoute(followingLesson) })}>
+          {t("Why does that work?")}
+        </button>
+        <button class="btn" type="button" disabled={isLeaving} onclick={() => leave({ route: lessonRoute() })}>{t("I know Raft")}</button>
       {:else if !isRunning && !question}
         <button class="btn primary" type="button" onclick={() => goOn()} {@attach focus}>
           {step.button || tc("next step of a lesson", "Next")}
@@ -218,7 +221,9 @@
     />
   </main>
   <footer>
-    <button class="as-link" type="button" onclick={() => leave({ route: { kind: "logs" } })}>{t("Explain logs of etcd or TiKV")}</button>
+    <button class="as-link" type="button" disabled={isLeaving} onclick={() => leave({ route: { kind: "logs" } })}>
+      {t("Explain logs of etcd or TiKV")}
+    </button>
   </footer>
 </div>
 
