@@ -111,24 +111,28 @@ async function describeStores(tab: Tab): Promise<string> {
   return tab.evaluate(labels, await tab.find("list", "Stores"));
 }
 
+async function shareAndReadHash(tab: Tab): Promise<string> {
+  await tab.click("button", "Share");
+  await tab.shows(/Check that two runs are identical/);
+  await tab.evaluate(() => document.querySelector<HTMLElement>("dialog[open] summary")!.click());
+  return tab.shows(runHash);
+}
+
 test("a share link opens the same run in another browser", async ({ served, tab, otherTab }) => {
   await writeAndCrash(tab, served);
-  await tab.click("button", "Share");
-  const hash = await tab.shows(runHash);
+  const hash = await shareAndReadHash(tab);
   const stores = await describeStores(tab);
   await expect.poll(() => tab.text("textbox", "Link")).toContain("#run=");
 
   await otherTab.open(await tab.text("textbox", "Link"));
   await otherTab.shows(new RegExp(await tab.shows(position)));
   await expect.poll(() => describeStores(otherTab)).toBe(stores);
-  await otherTab.click("button", "Share");
-  expect(await otherTab.shows(runHash)).toBe(hash);
+  expect(await shareAndReadHash(otherTab)).toBe(hash);
 });
 
 test("a run, its events and a picture are exported", async ({ served, tab }, info) => {
   await writeAndCrash(tab, served);
-  await tab.click("button", "Share");
-  const hash = await tab.shows(runHash);
+  const hash = await shareAndReadHash(tab);
   const run = info.outputPath("run.json");
   writeFileSync(run, (await tab.download("Export run")).content);
   const native = (...args: string[]): string => execFileSync(raftplay, args, { encoding: "utf8", maxBuffer: 1 << 26 });
@@ -209,7 +213,8 @@ test("the live cluster takes a put, and shows its metrics", async ({ served, tab
 test("the split vote is presented", async ({ served, tab }) => {
   await tab.open(`${served}?present`);
   await tab.find("heading", "No store leads.");
-  await tab.click("button", "Scenes");
+  // Present has it as a button of its own, and not in a menu.
+  await tab.click("button", /^Scenes$/);
   await tab.click("button", /^Split vote/);
   for (const caption of [/^Two stores ask/, /^The election timers/, /hears from S2 first/, /^S2 and S5 refuse S3/]) {
     await tab.find("heading", caption);
