@@ -66,7 +66,7 @@ export class Tab {
     return waitFor(`the page shows ${pattern}`, async () => pattern.exec(await this.evaluate(() => document.body.innerText))?.[0]);
   }
 
-  /** Waits until an element stands still and is not covered, and clicks its centre with the mouse. Opens the menu or the panel that has it. */
+  /** Waits until an element stands still, is not covered and refuses nothing, and clicks its centre with the mouse. Opens the menu or the panel that has it. */
   async click(role: string, name: Name): Promise<void> {
     const menu = role === "button" ? menuOf(name) : undefined;
     if (menu) await this.click("button", menu);
@@ -78,6 +78,7 @@ export class Tab {
     }
 
     const centre = async (element: HTMLElement): Promise<{ x: number; y: number } | null> => {
+      if (element.ariaDisabled === "true") return null;
       const target = element.closest("label") ?? element;
       target.scrollIntoView({ block: "nearest", behavior: "instant" });
       const before = JSON.stringify(target.getBoundingClientRect());
