@@ -231,6 +231,7 @@ test("a notice keeps its height while the run plays", async ({ served, tab }) =>
   await tab.open(served);
   await tab.click("button", "Skip");
   await tab.click("button", "Add store");
+  await tab.shows(/S6 runs, but has no replica/);
   await tab.click("tab", "Messages");
   // Each frame has a script of its own, because the driver limits the time of a script.
   const heightInNextFrame = () =>
@@ -247,6 +248,7 @@ test("the main buttons stay in view with each tab, in a low and in a narrow wind
   await tab.open(served);
   await tab.click("button", "Skip");
   await tab.click("button", "Add store");
+  await tab.shows(/S6 runs, but has no replica/);
   for (const width of [1366, 500]) {
     await tab.resize(width, 760);
     for (const name of ["Details", "Rules", "Clients", "Faults", "Regions", "Messages"]) {

@@ -23,8 +23,9 @@
   const back: MenuItem = $derived({ name: t("Back"), detail: t("to all actions"), refusal: "", action: null });
 
   let menu: HTMLDivElement;
-  let width = $state(0);
-  let height = $state(0);
+  /** From the observer's entry. Measuring while a style sheet loads makes WebKit report a ResizeObserver loop. */
+  let sizes = $state.raw<readonly ResizeObserverSize[]>();
+  const { inlineSize: width, blockSize: height } = $derived(sizes?.[0] ?? { inlineSize: 0, blockSize: 0 });
   const { left, top } = $derived.by(() => {
     const inWindow = (at: number, size: number, room: number): number => Math.max(8, Math.min(at, room - size - 8));
     const beside = [anchor.right + 6, anchor.left - width - 6].find((x) => x === inWindow(x, width, innerWidth));
@@ -120,8 +121,7 @@
 
 <div
   bind:this={menu}
-  bind:offsetWidth={width}
-  bind:offsetHeight={height}
+  bind:borderBoxSize={sizes}
   class={["menu", { few: showsFew }]}
   data-passes-keys={showsFew || undefined}
   popover="manual"
