@@ -1,6 +1,6 @@
 /** Homework: from the teacher's lesson to the students, and from their hand-ins to a table of points. */
 import { readFileSync } from "node:fs";
-import type { Locator, Page } from "@playwright/test";
+import type { Locator, Page, Route } from "@playwright/test";
 import { runnerImport } from "vite";
 import type * as HandIns from "../tools/testing/handIns";
 import { read, whileTimePasses } from "./clock";
@@ -135,9 +135,14 @@ test("a student continues in another browser, and has both answers after bringin
   await continueWith(playground, await answerAndSave(other, "They share a store."), "it now has both");
   await expect(field(playground)).toHaveValue("They share a store.");
   await answerAndSave(playground, "Any two meet.");
+  const core = new Promise<Route>((resolve) => void page.route(/raftplay-.*\.wasm$/, resolve));
   await page.reload();
   await expect(field(playground)).toHaveValue("Any two meet.");
   await page.getByText("An earlier answer").click();
+  // It stays open while the lesson passes its earlier steps.
+  await (await core).continue();
+  await playground.client("You, put city Kyoto, ok").waitFor();
+  await expect(field(playground)).toBeVisible();
   await expect(card(page).getByText("They overlap.")).toBeVisible();
 });
 

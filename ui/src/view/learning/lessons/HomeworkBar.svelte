@@ -24,7 +24,8 @@
 
   const wordsLengthMax = 70;
 
-  const here = $derived(answers.exercises.filter(({ step }) => step === learn.player?.stepIndex));
+  /** Not those of the steps that the lesson only passes: what the student has unfolded would close. */
+  const here = $derived(answers.exercises.filter(({ step }) => step === learn.player?.target));
   $effect(() => answers.remember());
 
   /** By step; null while they are being read. */
