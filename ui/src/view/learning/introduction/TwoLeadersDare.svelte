@@ -6,12 +6,17 @@
 
 <script lang="ts">
   import { t } from "../../../i18n";
+  import { hasQuorum, majorities } from "../../../model/state/members";
   import { onScreen } from "../../session/onScreen.svelte";
 
-  const { stores } = $derived(onScreen.cluster);
-  const running = $derived(stores.filter(({ up }) => up).length);
-  /** The stores that run beside the leader could not elect another one. */
-  const lacksStores = $derived(running < stores.length && running - 1 <= stores.length / 2);
+  /** Stores are down, and the rest could not elect a second leader without the first. */
+  const lacksStores = $derived.by(() => {
+    const { cluster, region } = onScreen;
+    const running = cluster.stores.flatMap(({ id, up }) => (up ? id : []));
+    if (!region || running.length === cluster.stores.length) return false;
+    const others = running.filter((id) => id !== (region.leader?.storeId ?? running[0]));
+    return !hasQuorum(majorities(region.region, others));
+  });
 </script>
 
 <p class={{ alone: dare.isNew }} role="status">

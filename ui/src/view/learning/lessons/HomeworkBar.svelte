@@ -24,7 +24,7 @@
 
   const wordsLengthMax = 70;
 
-  /** Not those of the steps that the lesson only passes: what the student has unfolded would close. */
+  /** Of the step that the lesson is heading for, so that an unfolded earlier answer stays open while earlier steps are replayed. */
   const here = $derived(answers.exercises.filter(({ step }) => step === learn.player?.target));
   $effect(() => answers.remember());
 

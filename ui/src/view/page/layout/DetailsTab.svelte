@@ -15,7 +15,7 @@
   const hasSelection = $derived(!Details && sharedSelection.selected.kind !== "none");
 
   function act(item: MenuItem): void {
-    // The pressed button goes with its message, or is disabled.
+    // The action may remove or disable the button that has the focus.
     if (item.action && sharedSelection.selected.kind !== "store") document.getElementById("tab-content")?.focus({ preventScroll: true });
     panels.showStage();
     // In another run, the same number may be that of another message.
