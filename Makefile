@@ -31,6 +31,9 @@ wasm_js  := ui/build/wasm_exec.js
 tools    := ui/build/tools.wasm
 store    := ui/build/store.wasm
 given    := ui/build/givenlogs.wasm
+code     := ui/build/code.wasm
+# The page loads these on demand.
+later    := $(tools) $(store) $(given) $(code)
 modules  := ui/node_modules/.package-lock.json
 site     := static/dist/index.html
 brotli   := ui/build/brotli
@@ -48,7 +51,8 @@ go_build := go build -ldflags='-s -w'
 build_raftplay = go build -ldflags="-s -w -X 'main.commit=$$(cat $(commit))'"
 
 # With the same flags everywhere, tests and linters included, Go compiles each package only once. with_tla lets raft report its
-# transitions to `raftplay sim run --tla`. Debugging information takes a sixth of the compiler's time, and the linker would drop it.
+# transitions to `raftplay sim run --tla`. grpcnotrace leaves out html/template, with which the linker would keep every exported method.
+# Debugging information takes a sixth of the compiler's time, and the linker would drop it.
 export GOFLAGS := $(shell cat .ci/go-flags)
 # Without C, the program runs on any Linux, and can be built for other systems.
 export CGO_ENABLED := 0
@@ -101,7 +105,7 @@ dist-test: dist ## install and run the archives, the packages and `make install`
 	@go test -count=1 -timeout 0 -v -run . ./server/internal/dev/disttest -dist
 
 .PHONY: wasm
-wasm: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings) ## build what runs in the browser: simulation, openings of lessons, exporters, reader of logs, search, live store, answers about given logs
+wasm: $(wasm) $(wasm_js) $(later) $(openings) ## build what runs in the browser: simulation, openings of lessons, exporters, reader of logs, search, live store, answers about given logs, instrumented store
 
 .PHONY: ui
 ui: $(page) ## build the page into static/dist
@@ -235,18 +239,18 @@ bin/compiled: | bin/precompress
 	@nice go build $$(go list -e -f '{{join .Imports "\n"}}' ./server/raftplay | grep -vx raftplay/static)
 	@touch $@
 
-# Builds the program in the folder $(1) for browsers. Go would keep a file that it has built from the same source, and it would be
-# finished twice.
+# Builds the program in the folder $(1) for browsers, with the flags $(2). Go would keep a file that it has built from the same source,
+# and it would be finished twice.
 define build_wasm
 @.ci/need go
 @mkdir -p $(@D)
 @rm -f $@
-.ci/wasm $(go_build) -o $@ $(1)
+.ci/wasm $(go_build) $(2) -o $@ $(1)
 bin/exportglobals $@
 endef
 
-$(wasm) $(tools) $(store) $(given): $(wasm_files) bin/exportglobals .ci/wasm go.mod go.sum
-$(tools) $(store) $(given): | $(wasm)
+$(wasm) $(later): $(wasm_files) bin/exportglobals .ci/wasm go.mod go.sum
+$(later): | $(wasm)
 
 bin/exportglobals: $(filter wasm/exportglobals/%,$(go_files)) go.mod
 	@.ci/need go
@@ -264,6 +268,16 @@ $(given): $(wildcard wasm/givenlogs/*.go)
 
 $(store): $(store_files)
 	$(call build_wasm,./server/internal/classroom/device/wasm)
+
+bin/instrument: $(filter wasm/code/instrument/%,$(go_files)) go.mod go.sum | bin/precompress
+	@.ci/need go
+	$(go_build) -o $@ ./wasm/code/instrument
+	@touch $@
+
+# The instrumented source comes with ui/build/code/sources.json, which the page shows.
+$(code): bin/instrument $(filter wasm/code/%,$(go_files))
+	.ci/wasm bin/instrument ui/build/code
+	$(call build_wasm,./wasm/code,-overlay ui/build/code/overlay.json)
 
 # wasm_exec.js must match the compiler's version, so it is copied from there.
 $(wasm_js): $(wasm)
@@ -292,7 +306,7 @@ bin/precompress: $(wildcard server/internal/dev/precompress/*.go) go.mod go.sum 
 	$(go_build) -o $@ ./server/internal/dev/precompress
 	@touch $@
 
-$(site): $(ui_files) $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings) $(modules) bin/precompress
+$(site): $(ui_files) $(wasm) $(wasm_js) $(later) $(openings) $(modules) bin/precompress
 	@.ci/need go node
 	cd ui && node_modules/.bin/vite build --logLevel warn
 	bin/precompress -brotli=false

@@ -19,7 +19,7 @@ race_packages = $$(go list ./server/... ./internal/files/... ./internal/wait ./i
 	./internal/ownraft/{process,testraft} ./internal/ownraft/lab/... | grep -Ev "/server/(raftplay|internal/dev)")
 
 # It can use only one of two cores, so it must not wait for the others.
-quick/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
+quick/page: $(wasm) $(wasm_js) $(later) $(openings)
 	$(job) 'npm --prefix ui test --silent -- --project shared --project isolated'
 
 quick/core:
@@ -47,7 +47,7 @@ rest/server: $(raftplay)
 	$(job) '.ci/go-test -race -short -p 3 $(race_packages)'
 
 # A component test mounts the whole page, with its real timers. Together, they take longer than all of its unit tests.
-rest/page: $(wasm) $(wasm_js) $(tools) $(store) $(given) $(openings)
+rest/page: $(wasm) $(wasm_js) $(later) $(openings)
 	$(job) 'npm --prefix ui test --silent -- --project long; npm --prefix ui test --silent -- --project components'
 
 # The short form of long tests is enough in wasm: a difference would show in many of them. Generated runs take too long there, and

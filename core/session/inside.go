@@ -61,12 +61,8 @@ func (j *insideJob) status(s *Session) *sessionpb.Work {
 func (j *insideJob) work(s *Session) (bool, error) {
 	w := s.inspected.world
 	for range 32 {
-		micros, isAction, ok := w.due()
-		step := w.Steps()
-		if !isAction {
-			step++
-		}
-		if !ok || step > j.asked.ThroughStep || w.CheckLimits(micros) != nil {
+		step, _, ok := w.dueStep()
+		if !ok || step > j.asked.ThroughStep {
 			s.result.Insides = s.inspected.insidesFrom(j.asked.FromStep)
 			return true, nil
 		}

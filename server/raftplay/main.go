@@ -58,8 +58,15 @@ func root(p *cli.Program) *cobra.Command {
 		"`raftplay serve` shows both kinds in a browser. `raftplay store` runs one store of a live cluster, and `raftplay ctl`\n" +
 		"reads and writes the data of a cluster. `raftplay sim run` runs a simulated cluster and prints what happened."
 	root.Example = "  raftplay serve --open\n  raftplay ctl put city Oslo\n  raftplay sim run --seed 7 --for 60s"
-	root.Version = core.Version
-	root.SetVersionTemplate("raftplay {{.Version}}\ncommit " + commit + "\n")
+	// cobra's own flag needs a template for this text. With text/template, the linker keeps every exported method: several megabytes.
+	wantsVersion := root.Flags().BoolP("version", "v", false, "version for raftplay")
+	root.RunE = func(command *cobra.Command, _ []string) error {
+		if !*wantsVersion {
+			return command.Help()
+		}
+		_, err := fmt.Fprintf(command.OutOrStdout(), "raftplay %s\ncommit %s\n", core.Version, commit)
+		return err
+	}
 	return root
 }
 

@@ -62,7 +62,7 @@ func (b *binary) build() {
 	if b.dir, b.err = os.MkdirTemp("", "raftplay-torture-bin-"); b.err != nil {
 		return
 	}
-	command := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-tags", "with_tla", "-ldflags", "-s -w", "-o", filepath.Join(b.dir, "raftplay"), "raftplay/server/raftplay")
+	command := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-tags", "with_tla,grpcnotrace", "-ldflags", "-s -w", "-o", filepath.Join(b.dir, "raftplay"), "raftplay/server/raftplay")
 	if said, err := command.CombinedOutput(); err != nil {
 		b.err = fmt.Errorf("raftplay is not built: %w\n%s", err, said)
 	}
