@@ -34,6 +34,10 @@ const findPlace: FindPlace = async (route, signal) => {
       const place = await findPlayground(router.playground);
       return typeof place === "function" ? place : { ...place, arrived: () => panels.showRule(route.rule) };
     }
+    case "code": {
+      const place = await findPlayground(router.playground);
+      return typeof place === "function" ? place : { ...place, arrived: () => panels.showCode({ kind: "address", address: route.address }) };
+    }
     case "class": {
       const activity = (await import("./view/learning/classroom/classPlace")).classPlace.activity?.();
       return activity ? { route, activity } : findPlace(route.over, signal);

@@ -15,7 +15,7 @@ interface FetchEvent extends ExtendableEvent {
 interface ServiceWorkerScope {
   readonly registration: ServiceWorkerRegistration;
   readonly clients: { claim(): Promise<void>; matchAll(options: { includeUncontrolled: boolean }): Promise<readonly unknown[]> };
-  addEventListener(type: "install" | "activate", listener: (event: ExtendableEvent) => void): void;
+  addEventListener(type: "install" | "activate" | "message", listener: (event: ExtendableEvent) => void): void;
   addEventListener(type: "fetch", listener: (event: FetchEvent) => void): void;
 }
 
@@ -34,12 +34,16 @@ const urls = [...needed, ""].map((name) => home + name);
 const opened = () => caches.open(`raftplay ${home}`);
 const neverChanges = (url: string) => url.startsWith(`${home}assets/`);
 
-async function store(): Promise<void> {
+/** The files of the tab Code are stored only for those who have opened it, in this version or an earlier one. */
+const isOfCode = (url: string): boolean => /\/assets\/(code|sources|CodeTab|tracerWorker)-[^/]*$/.test(url);
+
+async function store(hasOpenedCode: boolean): Promise<void> {
   const { connection } = navigator as { connection?: { readonly saveData: boolean } };
   if (connection?.saveData) throw new Error("The user wants to save data. The next visit tries again.");
   const cache = await opened();
+  const wantsCode = hasOpenedCode || (await cache.keys()).some(({ url }) => isOfCode(url));
   // One after the other, because the page may be loading something, too.
-  for (const url of urls) {
+  for (const url of urls.filter((each) => (isOfCode(each) ? wantsCode : !hasOpenedCode))) {
     if (!neverChanges(url)) await cache.add(new Request(url, { cache: "no-cache" }));
     else if (!(await cache.match(url))) await cache.add(url);
   }
@@ -64,7 +68,9 @@ async function respond(request: Request): Promise<Response> {
   return response && response.status < 500 ? response : stored;
 }
 
-scope.addEventListener("install", (event) => event.waitUntil(store()));
+scope.addEventListener("install", (event) => event.waitUntil(store(false)));
+// The page sends one when the tab Code opens.
+scope.addEventListener("message", (event) => event.waitUntil(store(true)));
 scope.addEventListener("activate", (event) => event.waitUntil(removeOldFiles()));
 scope.addEventListener("fetch", (event) => {
   if (event.request.method === "GET" && event.request.url.startsWith(home)) event.respondWith(respond(event.request));

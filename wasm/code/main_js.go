@@ -1,5 +1,5 @@
 // Command code measures which lines run in the steps of a run, for the tab Code. It is built from the source that wasm/code/instrument
-// writes, and runs in a worker of its own; ui/src/source/code/tracerProgram.ts describes its functions.
+// writes, and runs in a worker of its own; ui/src/source/code/tracer.ts describes its functions.
 package main
 
 import (

@@ -179,6 +179,8 @@ export type Part =
   /** storeId 0: on all stores. */
   | { readonly kind: "entry"; readonly index: number; readonly storeId: number }
   | { readonly kind: "link"; readonly from: number; readonly to: number }
+  /** A function's last call, in the tab Code; with isCallSite, the line that has made it. storeId 0: on any store. */
+  | { readonly kind: "function"; readonly name: string; readonly storeId: number; readonly isCallSite: boolean }
   | { readonly kind: "messages" }
   | { readonly kind: "answer" }
   | { readonly kind: "panel"; readonly panel: PanelName };
@@ -186,7 +188,7 @@ export type Part =
 /** Something in the picture that a step's text names. */
 export type Named = Extract<Part, { kind: "store" | "entry" }> | { readonly kind: "value"; readonly text: string };
 
-export const panelNames = ["timeline", "events", "checks", "details", "keys", "clients", "logs", "inside", "stage", "progress", "map"] as const;
+export const panelNames = ["timeline", "events", "checks", "details", "keys", "clients", "logs", "inside", "stage", "progress", "map", "code"] as const;
 export type PanelName = (typeof panelNames)[number];
 
 export interface Panel {

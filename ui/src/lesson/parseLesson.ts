@@ -250,8 +250,10 @@ function splitList(text: string): string[] {
   return text.split(/,|\sand\s/).map((item) => item.trim()).filter((item) => item !== "");
 }
 
-/** "S1's log", "S1 S2", "entry 3 of S2", "the link S1 S2", "the messages", "the answer", "timeline". */
+/** "S1's log", "S1 S2", "entry 3 of S2", "the link S1 S2", "the messages", "the answer", "timeline", "peer.apply() on S1". */
 function parseParts(text: string): readonly Part[] {
+  const [, callSite, name, storeId = "0"] = /^((?:the\s+)?call\s+of\s+)?([\w.]+)\(\)(?:\s+(?:of|on|in)\s+s(\d))?$/i.exec(text) ?? [];
+  if (name) return [{ kind: "function", name, storeId: Number(storeId), isCallSite: callSite !== undefined }];
   const words = text.replace(/^the\s+/i, "").toLowerCase();
   const stores = /^s\d(\s+s\d)*$/.test(words) ? words.split(/\s+/).map((s) => Number(s.slice(1))) : [];
   if (stores.length > 0) return stores.map((storeId) => ({ kind: "store", storeId, part: null }));
@@ -265,7 +267,7 @@ function parseParts(text: string): readonly Part[] {
   if (words === "messages" || words === "answer") return [{ kind: words }];
   const panel = panelNames.find((p) => p === words);
   if (panel) return [{ kind: "panel", panel }];
-  throw new Error(t(`The page has no part "{text}": point at S1, S1's log (or {parts}), entry 3 of S2, the link S1 S2, the messages, the answer or a panel`, { text, parts: formatSeries(storeParts.filter((p) => p !== "log")) }));
+  throw new Error(t(`The page has no part "{text}": point at S1, S1's log (or {parts}), entry 3 of S2, the link S1 S2, the messages, the answer, a function as in peer.apply(), or a panel`, { text, parts: formatSeries(storeParts.filter((p) => p !== "log")) }));
 }
 
 function parsePanel(text: string): Panel {

@@ -94,6 +94,7 @@ export function panelsAt(lesson: Lesson, stepIndex: number): Set<PanelName | "co
     const { shows, script, scene, task, typed } = step;
     for (const { name } of shows) panels.add(name);
     if (step.pointsAt.some((part) => part.kind === "panel" && part.panel === "map")) panels.add("map");
+    if (step.pointsAt.some((part) => part.kind === "function")) panels.add("code");
     if (panels.has("progress")) panels.add("logs");
     if (task || typed || [...script, ...(scene?.script ?? [])].some(isClientRequest)) panels.add("commands");
     if (!isOpened && !panels.has("logs") && isAboutLogs(step, lesson)) panels.add("logs");

@@ -126,6 +126,8 @@ export function hasPart(part: Part, picture: Picture, { panels }: Focus, shown: 
       return !inside && (isMoving || messagesOfRegion(cluster, shownRegion(cluster)).length > 0);
     case "answer":
       return !inside && describeClient(cluster, undefined, picture.nowMicros).operation !== null;
+    case "function":
+      return panels.has("code");
     case "panel":
       if (part.panel === "keys") return cluster.stores.some(({ id }) => hasKeys(id));
       if (part.panel === "stage" || part.panel === "inside") return (part.panel === "inside") === (inside !== undefined);

@@ -24,6 +24,8 @@ export type Route =
   | { readonly kind: "logs" }
   /** The playground, with the panel of rules. rule: the one to show; "" for none. */
   | { readonly kind: "rules"; readonly rule: string }
+  /** The playground, with the source. address: of a line, as in raft/log.go:442, or of a function; "" for none. */
+  | { readonly kind: "code"; readonly address: string }
   /** These two lead to no place: the page stays where it is. */
   | { readonly kind: "join"; readonly code: string }
   | { readonly kind: "unknown"; readonly text: string };
@@ -102,6 +104,8 @@ export function parseRoute(hash: string): Route {
       return { kind: "logs" };
     case "rules":
       return { kind: "rules", rule: /^[a-z-]*/.exec(name.toLowerCase())![0] };
+    case "code":
+      return { kind: "code", address: /^(?:\/([\w/.]*\w(?::\d+)?))?/.exec(rest)![1] ?? "" };
     default:
       return /[\p{L}\d]/u.test(text) ? { kind: "unknown", text } : ownRun;
   }
@@ -123,6 +127,8 @@ export function formatRoute(route: Route): string {
       return path("class", formatRoute(route.over).slice(1));
     case "rules":
       return path("rules", route.rule);
+    case "code":
+      return path("code", route.address);
     default:
       return `#${route.kind}`;
   }

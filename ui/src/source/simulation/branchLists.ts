@@ -36,6 +36,15 @@ export function isSameRun(a: Run, b: Run): boolean {
   return a.actions.length === b.actions.length && continues(a, b);
 }
 
+/** The last step that is certain to be the same in two runs, with the actions that follow it; -1 if there is none. */
+export function lastSharedStep(a: Run, b: Run): number {
+  if (a === b) return Infinity;
+  if (a.version !== b.version || !equals(ConfigSchema, a.config!, b.config!)) return -1;
+  const shared = sharedActions(a.actions, b.actions);
+  const firstOwn = [a, b].flatMap(({ actions }) => actions.at(shared) ?? []);
+  return Math.min(...firstOwn.map(({ byTime, afterStep }) => (byTime ? -1 : Number(afterStep) - 1)));
+}
+
 /** With their length in front. */
 const encodedActions = new WeakMap<Action, Uint8Array>();
 

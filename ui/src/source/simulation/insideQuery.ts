@@ -9,7 +9,7 @@ import { InsideSchema, type Inside, type InsideItem } from "../../pb/insidepb/v1
 import type { Run } from "../../pb/sessionpb/v1/run_pb";
 import { FrameSchema, RequestSchema, type Reply } from "../../pb/sessionpb/v1/session_pb";
 import type { CommandInit } from "../source";
-import { continues } from "./branchLists";
+import { continues, lastSharedStep } from "./branchLists";
 import { loadWasm } from "./loadWasm";
 import type { FromWorker, ToWorker } from "./workerMessages";
 
@@ -95,13 +95,6 @@ export class InsideQuery {
     this.#stretch = { run, storeId, fromStep: firstStep, throughStep: step, insides };
     return itemsAt(insides, question);
   }
-}
-
-/** The last step that is certain to be the same in a run and in one that has more actions at its end; -1 for other runs. */
-function lastSharedStep(before: Run, after: Run): number {
-  const added = after.actions.at(before.actions.length);
-  if (!continues(after, before) || added?.byTime) return -1;
-  return added ? Number(added.afterStep) - 1 : Infinity;
 }
 
 /** A core in a worker, which gets one command at a time. */

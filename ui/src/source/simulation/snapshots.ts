@@ -17,13 +17,17 @@ export interface Go {
   _nextCallbackTimeoutID: number;
 }
 
-/** A running instance of the core. */
-export interface Program {
+/** A running Go program. */
+export interface Instance {
   readonly go: Go;
   readonly memory: WebAssembly.Memory;
   readonly globals: readonly WebAssembly.Global[];
   /** What Go got from JavaScript at its start and holds for good: constructors and the like, with the same numbers in every instance. */
   readonly ownValues: readonly unknown[];
+}
+
+/** A running instance of the core. */
+export interface Program extends Instance {
   readonly handle: (request: Uint8Array) => Uint8Array;
   readonly checkHistory: (history: Uint8Array) => Uint8Array;
 }
@@ -114,17 +118,17 @@ function defaultBytesMax(): number {
   return Math.min(200, deviceMemory * 25) * 1_000_000;
 }
 
-export class Snapshots {
-  readonly #start: () => Promise<Program>;
+export class Snapshots<Running extends Instance = Program> {
+  readonly #start: () => Promise<Running>;
   readonly #pool: PagePool;
-  #program: Program;
+  #program: Running;
   /** In ascending order by branch, then by event. */
   #snapshots: Snapshot[] = [];
   /** The one that the memory is most similar to. */
   #latest: Snapshot | undefined;
 
   /** start: starts another instance of the same program. */
-  constructor(program: Program, start: () => Promise<Program>, bytesMax = defaultBytesMax()) {
+  constructor(program: Running, start: () => Promise<Running>, bytesMax = defaultBytesMax()) {
     this.#program = program;
     this.#start = start;
     this.#pool = new PagePool(bytesMax);
@@ -225,7 +229,7 @@ export class Snapshots {
   }
 
   /** Takes the program back. It may be another instance afterwards. */
-  async load(id: number): Promise<Program> {
+  async load(id: number): Promise<Running> {
     const snapshot = this.#snapshots.find((s) => s.id === id);
     if (!snapshot) throw new Error(`there is no snapshot ${id}`);
     const bytes = snapshot.pages.length * pageWords * 4;

@@ -1,12 +1,11 @@
 /** The worker's side of simulation.ts and linearizabilityCheck.ts: runs the Go core and passes bytes through. */
-import "../../../build/wasm_exec.js";
 import { msg } from "../../i18n";
-import type { Go, Program, Snapshots } from "./snapshots";
+import type { Program, Snapshots } from "./snapshots";
+import { startInstance } from "./startInstance";
 import type { FromWorker, ToWorker } from "./workerMessages";
 
-/** Globals set by Go's wasm_exec.js and wasm/main_js.go. */
+/** Globals set by wasm/main_js.go. */
 declare const globalThis: {
-  Go: new () => Go;
   raftplayHandle?: Program["handle"];
   raftplayCheckHistory?: Program["checkHistory"];
 };
@@ -26,15 +25,10 @@ function reportDeath(error: unknown): void {
 }
 
 async function startProgram(module: WebAssembly.Module): Promise<Program> {
-  const go = new globalThis.Go();
-  const instance = await WebAssembly.instantiate(module, go.importObject);
-  // Runs until Go's main blocks; the promise settles when the runtime ends.
-  go.run(instance).then(() => reportDeath(msg("the Go runtime ended").text), reportDeath);
+  const instance = await startInstance(module, reportDeath);
   const { raftplayHandle: handle, raftplayCheckHistory: checkHistory } = globalThis;
   if (!handle || !checkHistory) throw new Error(msg("the core did not start").text);
-  const { mem, ...others } = instance.exports;
-  const globals = Object.values(others).filter((value) => value instanceof WebAssembly.Global);
-  return { go, memory: mem as WebAssembly.Memory, globals, ownValues: go._values.slice(), handle, checkHistory };
+  return { ...instance, handle, checkHistory };
 }
 
 async function loadSnapshots(): Promise<Snapshots> {

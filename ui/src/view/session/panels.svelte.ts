@@ -2,6 +2,7 @@
  * What the panel with tabs shows, and whether the logs are open. Only the user, a lesson or a
  * teacher changes that, never the cluster.
  */
+import type { RuleId } from "../../model/decisions/ruleId";
 import type { Selection } from "../../model/navigation/selection";
 import { Capability } from "../../pb/sessionpb/v1/session_pb";
 import { contributions } from "./contributions.svelte";
@@ -14,6 +15,14 @@ import { sharedSelection } from "./sharedSelection.svelte";
 /** These have no tab of their own, and take the place of the details. */
 export type Reference = "legend" | "commands";
 
+/** What the tab Code is asked to show instead of the latest event. */
+export type CodeWish =
+  /** rule: the lines of that are preferred. */
+  | { readonly kind: "event"; readonly seq: number; readonly rule?: RuleId }
+  /** The last call of one of these functions. storeId 0: on any store. */
+  | { readonly kind: "functions"; readonly names: readonly string[]; readonly storeId: number; readonly isCallSite?: boolean }
+  | { readonly kind: "address"; readonly address: string };
+
 class Panels {
   /** null: none, so the panel is folded if it can be. */
   #wanted = $state<Tab | null>(preferences.tab);
@@ -22,7 +31,9 @@ class Panels {
   reference = $state<Reference | null>(null);
   /** The name of the rule that Rules is about to bring into view. */
   rule = $state("");
-  /** displaced: the enlarged panel has their room. */
+  /** Code takes this when it opens. */
+  code = $state.raw<CodeWish | null>(null);
+  /** displaced: the enlarged panel, or the code, has their room. */
   logs = $state<"open" | "folded" | "displaced">("open");
   /** What a phone shows in the place of the stage. */
   sheet = $state<"logs" | "panel" | "notices" | null>(null);
@@ -39,6 +50,7 @@ class Panels {
       events: contributions.shows("events"),
       details: hasDetails || this.reference !== null,
       rules: hasDetails,
+      code: contributions.shows("code") && !test,
       messages: hasCharts,
       clients: (hasCharts || contributions.shows("clients")) && test !== "lab",
       faults: takesFaults && !card,
@@ -64,21 +76,23 @@ class Panels {
   reset(): void {
     this.#before = preferences.tab && "events";
     eventList.closeFilter();
-    const { ownsRun, explanation, card } = contributions.activity;
+    const { ownsRun, explanation } = contributions.activity;
     this.select(ownsRun ? preferences.tab : "events");
-    // A card may speak of the logs.
-    this.fitLogs(card ? {} : preferences.panes);
-    this.sheet = this.requested = null;
+    this.fitLogs();
+    this.sheet = this.requested = this.code = null;
     if (explanation) this.show("explanation");
   }
 
-  fitLogs({ enlarged }: PaneChoices): void {
-    this.logs = enlarged === "panel" && !this.isFolded ? "displaced" : "open";
+  /** A card may speak of the logs, so beside one, they begin open. */
+  fitLogs({ enlarged }: PaneChoices = contributions.activity.card ? {} : preferences.panes): void {
+    this.logs = (enlarged === "panel" || this.#wanted === "code") && !this.isFolded ? "displaced" : "open";
   }
 
   /** Selects a tab. A phone goes on showing what it shows. */
   select(tab: Tab | null): void {
+    const changesRoom = (tab === "code") !== (this.#wanted === "code");
     this.#wanted = tab;
+    if (changesRoom && this.logs !== "folded") this.fitLogs();
     this.reference = null;
     if (tab !== "details") this.#before = tab;
   }
@@ -114,6 +128,11 @@ class Panels {
   showRule(rule: string): void {
     this.show("rules");
     this.rule = rule;
+  }
+
+  showCode(wish: CodeWish): void {
+    this.show("code");
+    this.code = wish;
   }
 
   /** Selects something, and shows its details if the activity has any. */

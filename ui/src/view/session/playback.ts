@@ -179,6 +179,12 @@ class Playback {
     announceShownEvent();
   }
 
+  /** Runs up to a step of the simulation, which is at a time. A condition or a violation may pause on the way. */
+  async runToStep(step: number, micros: number): Promise<void> {
+    await pauseAndSend({ case: "step", value: { unit: StepUnit.TIME, nowMicros: BigInt(micros), steps: BigInt(step) } });
+    announceShownEvent();
+  }
+
   /** Goes to a time, for example while the user drags the playhead. */
   seekTime(micros: number): void {
     const seq = onScreen.knownEvents?.seqAt(micros);

@@ -9,6 +9,7 @@ export const tabNames = [
   "events",
   "details",
   "rules",
+  "code",
   "messages",
   "clients",
   "faults",

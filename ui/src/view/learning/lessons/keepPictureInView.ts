@@ -18,7 +18,7 @@ function scrollToPicture(step: Step, card: HTMLElement): void {
   const bottom = Math.max(picture!.bottom, panel?.bottom ?? -Infinity);
   const hidden = bottom - (isCardBelow ? cardTop : innerHeight);
   const logs = pointsAt.length > 0 && pointsAt.every(isInLogs) && !task ? box(".logs-pane") : undefined;
-  const isAboutPanel = pointsAt.length > 0 && pointsAt.every(({ kind }) => kind === "panel") && !task;
+  const isAboutPanel = pointsAt.length > 0 && pointsAt.every(({ kind }) => kind === "panel" || kind === "function") && !task;
   const room = (box(".map-panel") ?? logs ?? (isAboutPanel ? panel : undefined) ?? stage).top;
   const distance = Math.max(-scrollY, Math.min(room, hidden));
   // The card covers the command line completely, or not at all.

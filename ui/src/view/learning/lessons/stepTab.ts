@@ -7,11 +7,12 @@ const tabsOfPanels: Partial<Record<PanelName, Tab>> = {
   events: "events",
   details: "details",
   map: "regions",
+  code: "code",
 };
 
 /** The tab that a step points at, or else the one that it introduces last. */
 export function tabOfStep({ shows, pointsAt }: Step): Tab | undefined {
-  const pointedAt = pointsAt.flatMap((part) => (part.kind === "panel" ? part.panel : []));
+  const pointedAt = pointsAt.flatMap((part) => (part.kind === "function" ? "code" : part.kind === "panel" ? part.panel : []));
   const names = [...shows.map(({ name }) => name), ...pointedAt];
   return names.flatMap((name) => tabsOfPanels[name] ?? []).at(-1);
 }

@@ -87,6 +87,7 @@ function describeTab(tab: Tab): string {
     events: t("what has happened, and why"),
     details: t("the selected store, message or entry"),
     rules: t("the rules of the Raft paper, which you can change"),
+    code: t("the Go source of the store and of etcd's raft, with the lines that have just run"),
     messages: t("a diagram of the latest election or command"),
     clients: t("all commands over time, the load, and the linearizability check"),
     faults: t("active and random faults, message loss, and the speed of the network and the disks"),

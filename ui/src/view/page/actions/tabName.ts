@@ -9,6 +9,7 @@ export function tabName(tab: Tab): string {
     events: history ? t("History") : t("Events"),
     details: t("Details"),
     rules: t("Rules"),
+    code: tc("source code", "Code"),
     messages: t("Messages"),
     clients: t("Clients"),
     faults: t("Faults"),

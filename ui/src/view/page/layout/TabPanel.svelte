@@ -63,6 +63,7 @@
     <LazyComponent wanted={tab === "events"} load={() => import("../../playground/inspector/EventList.svelte")} />
     <LazyComponent wanted={tab === "details"} load={() => import("./DetailsTab.svelte")} />
     <LazyComponent onlyWhenWanted wanted={tab === "rules"} load={() => import("../../playground/rules/RulesPanel.svelte")} />
+    <LazyComponent onlyWhenWanted wanted={tab === "code"} load={() => import("../../playground/code/CodeTab.svelte")} />
     <LazyComponent wanted={tab === "messages"} load={() => import("../../playground/timeline/MessagesTab.svelte")} />
     <LazyComponent wanted={tab === "clients"} load={() => import("../../playground/clients/ClientsTab.svelte")} />
     <LazyComponent wanted={tab === "faults"} load={() => import("../../playground/cluster/FaultsTab.svelte")} />

@@ -6,6 +6,8 @@ import { preferences, type PaneChoices } from "../../session/preferences.svelte"
 /** These leave half of a laptop's window to the stage. The logs have room for seven stores. */
 const usual = { side: 34, logs: 32 };
 const sideBesideCard = 30;
+/** Lines of code need more. */
+const sideOfCode = { alone: 48, besideCard: 40 };
 const enlarged = { side: 64, logs: 55 };
 
 export type Dimension = keyof typeof usual;
@@ -22,7 +24,8 @@ class PaneSizes {
   readonly enlarged: Enlargeable | undefined = $derived(this.#chosen.enlarged);
 
   readonly saved: Record<Dimension, number> = $derived.by(() => {
-    const usualSide = contributions.activity.card ? sideBesideCard : usual.side;
+    const sides = panels.tab === "code" && !panels.isFolded ? sideOfCode : { alone: usual.side, besideCard: sideBesideCard };
+    const usualSide = contributions.activity.card ? sides.besideCard : sides.alone;
     const usualLogs = contributions.of("beside") ? enlarged.logs : usual.logs;
     const { side = usualSide, logs = usualLogs } = this.#chosen;
     return {

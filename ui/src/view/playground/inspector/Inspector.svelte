@@ -23,6 +23,7 @@
   import LazyComponent from "../../widgets/LazyComponent.svelte";
   import MenuButton from "../../widgets/MenuButton.svelte";
   import PropertyList, { termRow, type Row } from "../../widgets/PropertyList.svelte";
+  import CodeLink from "./CodeLink.svelte";
   import CommitBlockerList from "./CommitBlockerList.svelte";
   import PaperFieldTable from "./PaperFieldTable.svelte";
   import StoreDetails from "./StoreDetails.svelte";
@@ -157,6 +158,7 @@
       {#if onScreen.can(Capability.GO_BACK)}
         <button class="btn" type="button" disabled={event.seq === onScreen.seq} onclick={() => void playback.seek(event.seq)}>{t("Go to event")}</button>
       {/if}
+      <CodeLink seq={event.seq} class="btn" />
       {#if event.message}
         {const id = $derived(event.message.id)}
         <button class="btn" type="button" onclick={() => sharedSelection.select({ kind: "message", id })}>{t("Show message")}</button>

@@ -12,6 +12,7 @@
   import { onScreen } from "../../session/onScreen.svelte";
   import { playback } from "../../session/playback";
   import { sharedSelection } from "../../session/sharedSelection.svelte";
+  import CodeLink from "./CodeLink.svelte";
 
   interface Props {
     about: Selection;
@@ -98,6 +99,7 @@
             <span class="mono muted nowrap">{timeAt(answer, at)}</span>
             <span>{sentence}</span>
           </button>
+          <CodeLink {seq} />
         </li>
       {/each}
     </ol>
@@ -123,6 +125,11 @@
 
   ol {
     margin-top: 0.4rem;
+  }
+
+  li {
+    display: flex;
+    align-items: start;
   }
 
   li button {

@@ -16,6 +16,7 @@
   import { panels } from "../../session/panels.svelte";
   import { sharedSelection } from "../../session/sharedSelection.svelte";
   import { takeFocus } from "../../widgets/takeFocus";
+  import CodeLink from "../inspector/CodeLink.svelte";
   import RuleChanges from "./RuleChanges.svelte";
 
   const { selected } = $derived(sharedSelection);
@@ -142,8 +143,11 @@
       aria-live={onScreen.playing ? "off" : "polite"}
       tabindex="0"
     >
-      {#each applications as { sentence, isBroken }, at (at)}
-        <p class={{ bad: isBroken }}>{sentence}</p>
+      {#each applications as { sentence, isBroken, rule, seq }, at (at)}
+        <p class={{ bad: isBroken }}>
+          {sentence}
+          {#if !onScreen.playing}<CodeLink {seq} {rule} class="as-link" />{/if}
+        </p>
       {:else}
         <p class="muted">
           {#if onScreen.isInferred}

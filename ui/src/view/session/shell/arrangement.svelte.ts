@@ -57,7 +57,7 @@ class Arrangement {
 
   /** A phone has a few rows of the logs below its stage, unless a sheet, a second stage or more controls need the room. */
   readonly hasLogStrip: boolean = $derived(
-    this.hasSheets && panels.logs === "open" && !panels.sheet && !contributions.of("beside") && !preferences.showsAllControls,
+    this.hasSheets && panels.logs !== "folded" && !panels.sheet && !contributions.of("beside") && !preferences.showsAllControls,
   );
 
   readonly reference: Reference | null = $derived(this.showsPanel ? panels.reference : null);

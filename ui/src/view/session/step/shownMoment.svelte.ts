@@ -64,6 +64,8 @@ export class ShownMoment {
     if (seq === goal.seq && nowMicros >= goal.micros) return joinSentences([told ?? describeLastEvent(), goal.sentence()]);
     return told ?? goal.stops.find((stop) => stop.seq === seq)?.sentence() ?? this.situation;
   });
+  /** The events that the caption tells. */
+  readonly events = $derived(this.#latest.moment?.events ?? []);
   /** The cluster has gone on for a while since the caption's moment. */
   readonly isOutdated = $derived.by(() => {
     const { moment } = this.#latest;

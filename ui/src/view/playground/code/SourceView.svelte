@@ -1,0 +1,55 @@
+<!-- One file of the source, at a place. -->
+<script lang="ts">
+  import { catalog } from "../../../i18n";
+  import type { Sources } from "../../../model/code/sources";
+  import { linesRun, linesSkipped, type Call } from "../../../model/code/trace";
+  import type { Place } from "./shownCode.svelte";
+  import { Viewer, type Handlers } from "./viewer";
+
+  interface Props extends Handlers {
+    sources: Sources;
+    place: Place;
+    /** All that the store has run in the turn. */
+    calls: readonly Call[];
+  }
+
+  const { sources, place, calls, oncaret, ondefinition }: Props = $props();
+
+  let viewer = $state.raw<Viewer>();
+
+  function attach(host: HTMLElement): () => void {
+    const own = new Viewer(host, { oncaret: (line, offset) => oncaret(line, offset), ondefinition: () => ondefinition() });
+    viewer = own;
+    return () => own.destroy();
+  }
+
+  $effect(() => {
+    catalog();
+    const { file, line, spot } = place;
+    const all = linesRun(calls, file, sources);
+    viewer?.show({
+      file: sources.index.files[file],
+      line,
+      ran: spot ? linesRun([spot.call], file, sources) : all,
+      ranElsewhere: all,
+      skipped: spot ? linesSkipped(spot.call, sources).filter(([first, last]) => line < first || line > last) : [],
+    });
+  });
+
+  export function focus(): void {
+    viewer?.focus();
+  }
+</script>
+
+<div class="source" translate="no" {@attach attach}></div>
+
+<style>
+  .source {
+    height: 100%;
+    outline-offset: -1px;
+  }
+
+  .source:focus-within {
+    outline: 1px solid var(--focus);
+  }
+</style>

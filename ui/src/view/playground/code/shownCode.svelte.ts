@@ -1,0 +1,230 @@
+/** What the tab Code shows: the lines that were measured for one instant, and the place in the source that the reader is at. */
+import { sayError, noWords, t, type Wording } from "../../../i18n";
+import { keyLinesFor, keyLinesOfRule, type KeyLine } from "../../../model/code/keyLines";
+import { offeredLines, openEvent, openLatest, openLine, preferring, type Opening } from "../../../model/code/opening";
+import type { Line, Sources } from "../../../model/code/sources";
+import { enterWord, lineOf, statementWord, type Spot } from "../../../model/code/trace";
+import type { RuleId } from "../../../model/decisions/ruleId";
+import type { LoggedEvent } from "../../../model/eventLog/loggedEvent";
+import { eventSentence } from "../../../model/words/describe/events";
+import { storeName } from "../../../model/words/describe/names";
+import { formatDuration, withFullStop } from "../../../model/words/format";
+import type { Run } from "../../../pb/sessionpb/v1/run_pb";
+import { compileTracer } from "../../../source/code/codeFiles";
+import { MeasuredRuns } from "../../../source/code/measuredRun";
+import { playback } from "../../session/playback";
+
+/** Where the page is. run: null if nothing can be measured. */
+export interface Instant {
+  readonly run: Run | null;
+  readonly step: number;
+  readonly micros: number;
+}
+
+/** What to show at an instant. storeId 0: on any store. */
+export type Subject =
+  | { readonly kind: "event"; readonly event: LoggedEvent; readonly alikeBefore: number; readonly rule?: RuleId }
+  | { readonly kind: "functions"; readonly names: readonly string[]; readonly storeId: number; readonly isCallSite?: boolean }
+  /** A line that has run in a step. */
+  | { readonly kind: "line"; readonly line: Line; readonly storeId: number; readonly step: number }
+  | { readonly kind: "nothing"; readonly storeId: number };
+
+/** A line, and the call that it is shown in, if any. */
+export interface Place extends Line {
+  readonly spot?: Spot;
+}
+
+export interface Stop {
+  readonly label: () => string;
+  readonly place: Place;
+}
+
+/** What there is to read about a subject. */
+export interface Reading {
+  readonly sentence: Wording;
+  /** null: nothing is measured. */
+  readonly opening: Opening | null;
+  readonly stops: readonly Stop[];
+  /** Without one, the source stays where it is. */
+  readonly first?: Place;
+}
+
+export class ShownCode {
+  readonly sources: Sources;
+  reading = $state.raw<Reading | null>(null);
+  place = $state.raw<Place | null>(null);
+  /** The places that the reader has left by a jump, since the tab last followed the run. */
+  earlier = $state.raw<readonly Place[]>([]);
+  /** The reading is not yet that of the wanted subject. */
+  isBehind = $state(false);
+  failure = $state.raw<Wording | null>(null);
+  /** The place is that of an address, so it stays while the page is still finding its instant. */
+  isPinned = false;
+
+  #measured: Promise<MeasuredRuns> | null = null;
+  #wanted: { readonly subject: Subject; readonly instant: Instant } | null = null;
+  #isEnded = false;
+
+  constructor(sources: Sources) {
+    this.sources = sources;
+  }
+
+  /** While one subject is measured, only the latest of the others waits. */
+  follow(subject: Subject, instant: Instant): void {
+    this.#wanted = { subject, instant };
+    if (!this.isBehind) void this.retry();
+  }
+
+  async retry(): Promise<void> {
+    this.isBehind = true;
+    this.failure = null;
+    for (let asked = null; this.#wanted && asked !== this.#wanted && !this.#isEnded; ) {
+      asked = this.#wanted;
+      const { subject, instant } = asked;
+      const reading = await this.#read(subject, instant).catch((error: unknown) => {
+        this.#fail(error);
+        return this.#readUnmeasured(subject);
+      });
+      if (asked === this.#wanted) this.#present(reading);
+    }
+    this.isBehind = false;
+  }
+
+  end(): void {
+    this.#isEnded = true;
+    this.#stopWorker();
+  }
+
+  placeOf(spot: Spot): Place {
+    return { ...lineOf(spot, this.sources), spot };
+  }
+
+  /** Goes to a line that the reader has chosen. It is shown in a call of this turn, if its function has one. */
+  jump(line: Line, preferred?: Spot): void {
+    const { functions } = this.sources.index;
+    const { opening } = this.reading ?? {};
+    const calls = [...(preferred?.call.children ?? []), ...(opening?.trace.callsIn(opening.turn, opening.storeId) ?? [])];
+    const own = calls.filter(({ goFunction }) => {
+      const { file, line: first, lastLine } = functions[goFunction];
+      return file === line.file && first <= line.line && line.line <= lastLine;
+    });
+    const call = own.find(({ site }) => preferred && site?.call === preferred.call && site.statement === preferred.statement) ?? own.at(0);
+    if (this.place) this.earlier = [...this.earlier, this.place];
+    this.place = { file: line.file, line: line.line, spot: call && { call } };
+  }
+
+  jumpBack(): void {
+    this.place = this.earlier.at(-1) ?? this.place;
+    this.earlier = this.earlier.slice(0, -1);
+  }
+
+  /** Runs until a line runs, and returns its step. If it does not run within the limit, it returns for how long that was tried. */
+  async runUntil(line: Line, storeId: number, instant: Instant, signal: AbortSignal): Promise<{ step: number } | { micros: number } | null> {
+    const { run } = instant;
+    const found = this.#lineAt(line);
+    if (!run || !found) return null;
+    try {
+      const measured = await this.#startWorker();
+      const word = found.statement === undefined ? enterWord(found.goFunction) : statementWord(found.statement);
+      const { isFound, step, reachedMicros } = await measured.findNext(run, word, storeId, instant, signal);
+      if (!isFound) return signal.aborted ? null : { micros: reachedMicros - instant.micros };
+      const { trace, turn } = openLine(await measured.tracesOf(run).of(step), found.goFunction, found.statement, storeId)!;
+      if (signal.aborted) return null;
+      await playback.runToStep(step, trace.measured.turns[turn].micros);
+      return { step };
+    } catch (error) {
+      this.#fail(error);
+      return null;
+    }
+  }
+
+  canRun(line: Line): boolean {
+    return this.#lineAt(line) !== undefined;
+  }
+
+  #lineAt(line: Line): { goFunction: number; statement?: number } | undefined {
+    const statement = this.sources.statementAt(line);
+    const goFunction = statement === undefined ? this.sources.functionAt(line) : this.sources.index.statements[statement][0];
+    return goFunction === undefined ? undefined : { goFunction, statement };
+  }
+
+  #present(reading: Reading): void {
+    this.reading = reading;
+    const { place } = this;
+    if (place && (this.isPinned || !reading.first)) this.place = { file: place.file, line: place.line };
+    else this.place = reading.first ?? this.sources.lineAt("core/store/store.go")!;
+    this.earlier = [];
+  }
+
+  async #read(subject: Subject, instant: Instant): Promise<Reading> {
+    if (!instant.run || subject.kind === "nothing") return this.#readUnmeasured(subject);
+    const traces = (await this.#startWorker()).tracesOf(instant.run);
+    if (subject.kind === "event") {
+      const opening = await openEvent(subject.event, subject.alikeBefore, traces);
+      return this.#readOpening(subject.rule ? preferring(keyLinesOfRule(subject.rule), opening) : opening, sentenceOf(subject));
+    }
+    let opening: Opening | null;
+    if (subject.kind === "line") {
+      const { goFunction, statement } = this.#lineAt(subject.line)!;
+      opening = openLine(await traces.of(subject.step), goFunction, statement, subject.storeId);
+    } else {
+      opening = await openLatest(keysOf(subject), { ...instant, storeId: subject.storeId }, traces, this.sources);
+    }
+    if (!opening?.spot) {
+      const unmeasured = this.#readUnmeasured(subject);
+      return unmeasured.first ? { ...unmeasured, sentence: () => t("This function has not run lately, so no line is marked.") } : unmeasured;
+    }
+    const values = { store: storeName(opening.storeId), name: opening.spot.call.name };
+    const micros = instant.micros - opening.trace.measured.turns[opening.turn].micros;
+    return this.#readOpening(opening, () =>
+      micros > 0 ? t("{store} ran {name} {duration} earlier.", { ...values, duration: formatDuration(micros) }) : t("{store} runs {name}.", values),
+    );
+  }
+
+  #readOpening(opening: Opening, sentence: Wording): Reading {
+    const stops = opening.spot ? offeredLines(opening).map(({ label, spot }) => ({ label, place: this.placeOf(spot) })) : [];
+    return { sentence, opening, stops, first: opening.spot ? this.placeOf(opening.spot) : undefined };
+  }
+
+  /** The functions that usually have to do with a subject. */
+  #readUnmeasured(subject: Subject): Reading {
+    const stops = keysOf(subject).flatMap((key, at): Stop[] => {
+      const name = key.in ?? key.calls!;
+      const place = this.sources.lineAt(name);
+      return place && (key.label ?? at === 0) ? [{ label: key.label ?? (() => name), place }] : [];
+    });
+    if (subject.kind === "functions" && stops.length === 0) {
+      return { sentence: () => t("The source has no function called {name}.", { name: subject.names[0] }), opening: null, stops };
+    }
+    return { sentence: sentenceOf(subject), opening: null, stops, first: stops.at(0)?.place };
+  }
+
+  #startWorker(): Promise<MeasuredRuns> {
+    return (this.#measured ??= compileTracer().then((module) => new MeasuredRuns(module, this.sources)));
+  }
+
+  #stopWorker(): void {
+    void this.#measured?.then((measured) => measured.stop()).catch(() => {});
+    this.#measured = null;
+  }
+
+  #fail(error: unknown): void {
+    this.#stopWorker();
+    this.failure = () => (error instanceof TypeError ? t("the connection failed") : sayError(error));
+  }
+}
+
+function keysOf(subject: Subject): readonly KeyLine[] {
+  if (subject.kind === "functions") return subject.names.map((name) => (subject.isCallSite ? { calls: name } : { in: name, at: "start" }));
+  if (subject.kind !== "event") return [];
+  const ofRule = subject.rule ? keyLinesOfRule(subject.rule) : [];
+  // A changed rule is the exception, so it is shown only if it was seen to run.
+  return (ofRule.length > 0 ? ofRule : keyLinesFor(subject.event)).filter((key) => !key.in?.startsWith("ChangedRules."));
+}
+
+function sentenceOf(subject: Subject): Wording {
+  if (subject.kind === "event") return () => withFullStop(eventSentence(subject.event));
+  if (subject.kind !== "nothing") return noWords;
+  const { storeId } = subject;
+  return () => (storeId > 0 ? t("{store} has had no event lately.", { store: storeName(storeId) }) : t("No store has had an event yet."));
+}

@@ -1,0 +1,153 @@
+/** Shows one file with CodeMirror: its colours, the lines that ran, and folds over what a call has skipped. */
+import { standardKeymap } from "@codemirror/commands";
+import { codeFolding, foldedRanges, foldEffect, HighlightStyle, LRLanguage, syntaxHighlighting, unfoldEffect } from "@codemirror/language";
+import { Compartment, EditorState, type Extension, type StateEffect } from "@codemirror/state";
+import { Decoration, EditorView, highlightActiveLineGutter, keymap, lineNumbers } from "@codemirror/view";
+import { parser } from "@lezer/go";
+import { tags } from "@lezer/highlight";
+import { t, tn } from "../../../i18n";
+import type { SourceFile } from "../../../model/code/sources";
+
+export interface Shown {
+  readonly file: SourceFile;
+  readonly line: number;
+  /** The lines that ran in the call that is shown, and in other calls of the same turn. */
+  readonly ran: ReadonlySet<number>;
+  readonly ranElsewhere: ReadonlySet<number>;
+  /** The first and the last line of each fold. */
+  readonly skipped: readonly (readonly [number, number])[];
+}
+
+export interface Handlers {
+  /** The caret has moved. */
+  oncaret(line: number, offset: number): void;
+  /** The reader wants the definition of the name at the caret. */
+  ondefinition(): void;
+}
+
+const colours = HighlightStyle.define([
+  { tag: [tags.keyword, tags.bool, tags.null], color: "var(--t4)" },
+  { tag: [tags.string, tags.character, tags.number], color: "var(--t2)" },
+  { tag: tags.comment, color: "var(--muted)", fontStyle: "italic" },
+  { tag: tags.typeName, color: "var(--t9)" },
+  { tag: [tags.function(tags.variableName), tags.function(tags.propertyName), tags.function(tags.definition(tags.variableName))], color: "var(--link)" },
+]);
+
+const bar = (colour: string): string => `inset 3px 0 ${colour}`;
+
+const theme = EditorView.theme({
+  "&": { height: "100%", fontSize: "0.9rem", color: "var(--text)" },
+  "&.cm-focused": { outline: "none" },
+  ".cm-scroller": { fontFamily: "var(--mono)", lineHeight: "1.45" },
+  ".cm-content": { caretColor: "var(--text)" },
+  ".cm-line": { paddingLeft: "0.6rem" },
+  ".cm-gutters": { border: "none", background: "var(--panel)", color: "var(--faint)" },
+  ".cm-activeLineGutter": { background: "var(--hover)", color: "var(--text)" },
+  ".ran-elsewhere": { boxShadow: bar("var(--edge)") },
+  ".ran": { boxShadow: bar("var(--good)"), background: "color-mix(in srgb, var(--good) 8%, transparent)" },
+  ".current": { outline: "1.5px solid var(--focus)", outlineOffset: "-1.5px" },
+  ".fold": { marginLeft: "1rem", color: "var(--link)", fontFamily: "var(--font)", cursor: "pointer" },
+  "@media (forced-colors: active)": { ".ran": { borderLeft: "3px solid Highlight" } },
+});
+
+const go = LRLanguage.define({ parser });
+
+function foldLabel(_view: EditorView, onclick: (event: Event) => void, lines: number): HTMLElement {
+  const label = document.createElement("span");
+  label.className = "fold";
+  label.textContent = `⋯ ${tn(lines, "{count} line did not run", "{count} lines did not run")}`;
+  label.onclick = onclick;
+  return label;
+}
+
+export class Viewer {
+  readonly #view: EditorView;
+  readonly #marks = new Compartment();
+  readonly #extensions: Extension;
+  /** A file that is shown again need not be parsed again. */
+  readonly #states = new Map<SourceFile, EditorState>();
+  #file: SourceFile | null = null;
+  /** How much of the view is above the line that it opens at. */
+  #heightAbove = 0;
+
+  constructor(host: HTMLElement, handlers: Handlers) {
+    const define = (): boolean => (handlers.ondefinition(), true);
+    this.#extensions = [
+      go,
+      syntaxHighlighting(colours),
+      theme,
+      lineNumbers({ domEventHandlers: { click: (view, { from }) => (view.dispatch({ selection: { anchor: from } }), true) } }),
+      highlightActiveLineGutter(),
+      codeFolding({ preparePlaceholder: ({ doc }, { from, to }) => doc.lineAt(to).number - doc.lineAt(from).number + 1, placeholderDOM: foldLabel }),
+      EditorView.lineWrapping,
+      EditorState.tabSize.of(2),
+      EditorState.readOnly.of(true),
+      keymap.of([{ key: "Enter", run: (view) => this.#unfoldAtCaret(view) || define() }, { key: "F12", run: define }, ...standardKeymap]),
+      EditorView.domEventHandlers({ click: ({ ctrlKey, metaKey }) => (ctrlKey || metaKey) && define() }),
+      EditorView.updateListener.of(({ state, selectionSet }) => {
+        const { head } = state.selection.main;
+        if (selectionSet) handlers.oncaret(state.doc.lineAt(head).number, head);
+      }),
+      // By default, CodeMirror would also scroll the page, and on a phone move the stage out of sight.
+      EditorView.scrollHandler.of((view, { head }, { y }) => {
+        const { scrollDOM } = view;
+        if (y === "start") scrollDOM.scrollTop = view.lineBlockAt(head).top - scrollDOM.clientHeight * this.#heightAbove;
+        return y === "start";
+      }),
+      this.#marks.of([]),
+    ];
+    // The page's content security policy forbids style elements. In a shadow root, CodeMirror needs none.
+    const root = host.attachShadow({ mode: "open" });
+    this.#view = new EditorView({ parent: root, root });
+  }
+
+  show({ file, line, ran, ranElsewhere, skipped }: Shown): void {
+    const view = this.#view;
+    if (file !== this.#file) {
+      if (this.#file) this.#states.set(this.#file, view.state);
+      view.setState(this.#states.get(file) ?? EditorState.create({ doc: file.text, extensions: this.#extensions }));
+      this.#file = file;
+    }
+    const { doc } = view.state;
+    const mark = (number: number, name: string): ReturnType<Decoration["range"]> => Decoration.line({ class: name }).range(doc.line(number).from);
+    const marks = [...new Set([...ran, ...ranElsewhere])].map((number) => mark(number, ran.has(number) ? "ran" : "ran-elsewhere"));
+    const attributes = { "aria-label": t("Source of {file}", { file: file.name }), inputmode: "none" };
+    const { from, text } = doc.line(line);
+    const anchor = from + text.length - text.trimStart().length;
+    // What there is to read of a function is below its first line.
+    this.#heightAbove = text.startsWith("func ") ? 0.2 : 0.4;
+    view.dispatch({ effects: this.#unfold(0, doc.length) });
+    view.dispatch({
+      selection: { anchor },
+      effects: [
+        this.#marks.reconfigure([
+          EditorView.decorations.of(Decoration.set([...marks, mark(line, "current")], true)),
+          EditorView.contentAttributes.of(attributes),
+        ]),
+        ...skipped.map(([first, last]) => foldEffect.of({ from: doc.line(first).from, to: doc.line(last).to })),
+        EditorView.scrollIntoView(anchor, { y: "start" }),
+      ],
+    });
+  }
+
+  focus(): void {
+    this.#view.focus();
+  }
+
+  destroy(): void {
+    this.#view.destroy();
+  }
+
+  #unfold(from: number, to: number): StateEffect<unknown>[] {
+    const effects: StateEffect<unknown>[] = [];
+    foldedRanges(this.#view.state).between(from, to, (start, end) => void effects.push(unfoldEffect.of({ from: start, to: end })));
+    return effects;
+  }
+
+  #unfoldAtCaret(view: EditorView): boolean {
+    const { head } = view.state.selection.main;
+    const effects = this.#unfold(head, head);
+    view.dispatch({ effects });
+    return effects.length > 0;
+  }
+}
