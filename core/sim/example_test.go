@@ -3,6 +3,7 @@ package sim_test
 import (
 	"fmt"
 	"log"
+	"time"
 
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
@@ -25,24 +26,22 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	const tenSeconds = 10_000_000 // in microseconds
-	act := func(action *sessionpb.Action) {
-		if _, err := world.Act(action); err != nil {
-			log.Fatal(err)
-		}
-		world.RunUntil(world.Now() + tenSeconds)
+	if err := world.Put("city", "Kyoto"); err != nil {
+		log.Fatal(err)
+	}
+	first := world.Leader()
+	if err := world.Crash(first); err != nil {
+		log.Fatal(err)
 	}
 
-	put := sim.NewCommand(sim.Put([]byte("city"), []byte("Kyoto")))
-	act(sim.NewAction(&sessionpb.Propose{Request: put, Retry: true}))
-
-	first := world.Leader()
-	act(sim.NewAction(&sessionpb.CrashStore{StoreId: first}))
-	fmt.Println("another store leads:", world.Leader() != 0 && world.Leader() != first)
-
+	// Unlike Get, Act does not wait for the response. The observer receives it.
 	get := sim.NewCommand(sim.Get([]byte("city")))
-	act(sim.NewAction(&sessionpb.Propose{Request: get, Retry: true}))
+	if _, err := world.Act(sim.NewAction(&sessionpb.Propose{Request: get, Retry: true})); err != nil {
+		log.Fatal(err)
+	}
+	world.RunFor(10 * time.Second)
+	fmt.Println("another store leads:", world.Leader() != 0 && world.Leader() != first)
 	// Output:
-	// another store leads: true
 	// a client reads Kyoto
+	// another store leads: true
 }

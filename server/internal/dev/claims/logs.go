@@ -47,7 +47,7 @@ func (ends logEnds) askOthers(w *sim.World) {
 	for id := uint64(1); id <= uint64(w.Stores()); id++ {
 		if w.Store(id) == nil {
 			// A store that cannot start has no log on the page either.
-			_, _ = w.Act(sim.NewAction(&sessionpb.RestartStore{StoreId: id}))
+			_ = w.Restart(id)
 		}
 	}
 	ends.askRunning(w)

@@ -167,10 +167,10 @@ func (p *position) loseStores(draw *random.Stream) (lost []uint64, after []byte)
 		}
 		lost = append(lost, id)
 		if w.Store(id) != nil {
-			mustGet(w.Act(sim.NewAction(&sessionpb.CrashStore{StoreId: id})))
+			must(w.Crash(id))
 		}
 	}
-	mustGet(w.Act(sim.NewAction(&sessionpb.Heal{StoreIds: others})))
+	must(w.Heal(others...))
 	recovery := mustGet(w.StartRecovery(0, true))
 	for mustGet(recovery.Next()) {
 	}
