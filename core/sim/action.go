@@ -93,6 +93,14 @@ func (w *World) Act(action *sessionpb.Action) (operationID uint64, err error) {
 	if err := ValidateAction(action); err != nil {
 		return 0, err
 	}
+	if w.kept.keeper != nil {
+		return w.kept.keeper.keepAndAct(w, action)
+	}
+	return w.apply(action)
+}
+
+// apply carries out a valid action without keeping it. An action that consists of others applies them, so that a replay has each only once.
+func (w *World) apply(action *sessionpb.Action) (operationID uint64, err error) {
 	switch a := action.GetAction().(type) {
 	case *sessionpb.Action_Propose:
 		operationID, err = w.propose(a.Propose)

@@ -3,9 +3,13 @@
 // actions: the same run gives the same events, natively and in wasm.
 //
 //	w, err := sim.New(sim.DefaultConfig(), observer)
-//	w.RunUntil(3_000_000)                                        // three virtual seconds
-//	id, err := w.Act(sim.NewAction(&sessionpb.CrashStore{StoreId: 1}))
-//	for w.Step() { … }                                           // one event of the queue at a time
+//	w.RunFor(3 * time.Second)    // of virtual time
+//	err = w.Put("city", "Kyoto") // runs until the write has ended
+//	err = w.Crash(w.Leader())
+//	_, err = w.Act(sim.NewAction(&sessionpb.DropMessage{MessageId: 7})) // any other action
+//	for w.Step() { … }                                                  // one event of the queue at a time
+//
+// With KeepActions among the observers, the package raftplay/server/share turns a world's run into a link to the page, or a file.
 //
 // # Time
 //

@@ -13,6 +13,7 @@ func (w *World) Rebuild(order *raftserverpb.RebuildOrder) error {
 	if err != nil {
 		return err
 	}
+	w.kept.isRebuilt = true
 	isDone, err := false, errors.New("the store has not carried out the order")
 	m.runGuarded(func() {
 		m.store.Rebuild(order, func(result error) { isDone, err = true, result })

@@ -505,7 +505,7 @@ func (w *World) heal(ids []uint64) error {
 		m.pending.crashMoment, m.pending.crashDurability = sessionpb.CrashMoment_CRASH_MOMENT_UNSPECIFIED, sessionpb.CrashDurability_CRASH_DURABILITY_UNSPECIFIED
 		m.emitPendingFaults()
 		for _, a := range m.healingActions() {
-			if _, err := w.Act(a); err != nil {
+			if _, err := w.apply(a); err != nil {
 				return fmt.Errorf("healing stopped: %w", err)
 			}
 		}

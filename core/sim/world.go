@@ -50,6 +50,7 @@ type World struct {
 	// allocators has the store that has allocated each region id.
 	allocators map[uint64]uint64
 	counts     Counts
+	kept       keptRun
 
 	observers     []Observer
 	observed      bool
@@ -92,6 +93,9 @@ func New(cfg *sessionpb.Config, observers ...Observer) (*World, error) {
 		}
 		if reader, is := o.(MessageObserver); is {
 			w.sending = reader.Sending
+		}
+		if keeper, is := o.(actionKeeper); is {
+			w.kept = keptRun{keeper: keeper, config: w.config}
 		}
 	}
 	stores := int(cfg.GetStores())

@@ -20,7 +20,7 @@ var layers = strings.Fields(`
 	internal/givenlogs internal/explain internal/export internal/generate internal/find internal/swarm internal/ownraft
 
 	static
-	server/rpc server/internal/live server/client server/cluster server/raftwatch
+	server/rpc server/internal/live server/client server/cluster server/raftwatch server/share
 	server/internal/backup server/internal/view server/internal/classroom server/raftplay server/internal/dev
 
 	wasm`)

@@ -47,7 +47,7 @@ var notForThePage = regexp.MustCompile(`^(` + strings.Join(strings.Fields(`
 	internal/explain/fact/source
 	internal/export/(describe|history|jepsen.*|mermaid|names|perfetto.*|roles|selection|shiviz)
 	core/store/(config|raft_assumptions|raft_internals|recover)
-	core/sim/rebuild
+	core/sim/(kept_run|rebuild)
 	.*/main_other
 	server/internal/classroom/(share/nats|room/votes_table)
 	server/client/(client|export|keyvalue|health|repair)

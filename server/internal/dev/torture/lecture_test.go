@@ -3,9 +3,6 @@
 package torture
 
 import (
-	"bytes"
-	"compress/flate"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"net"
@@ -14,11 +11,9 @@ import (
 	"time"
 
 	"github.com/gorilla/websocket"
-	"google.golang.org/protobuf/proto"
 
-	"raftplay/core"
-	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/core/sim"
+	"raftplay/server/share"
 )
 
 // tab controls a browser's tab as its developer tools do.
@@ -84,25 +79,17 @@ func (p *tab) shows(seq uint64) (time.Time, error) {
 // lesson is a run that a teacher goes through step by step.
 type lesson struct{ world *sim.World }
 
-// Event lets the world count its events.
-func (lesson) Event(*sessionpb.Event) {}
-
 // begin returns the run as a page sends it.
 func (l *lesson) begin(t testing.TB) string {
-	config := sim.DefaultConfig()
 	var err error
-	if l.world, err = sim.New(config, l); err != nil {
+	if l.world, err = sim.New(sim.DefaultConfig(), sim.KeepActions); err != nil {
 		t.Fatal(err)
 	}
-	encoded, err := proto.Marshal(&sessionpb.Run{Version: core.Version, Config: config})
+	link, err := share.Link(l.world, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var packed bytes.Buffer
-	w, _ := flate.NewWriter(&packed, flate.BestCompression)
-	_, _ = w.Write(encoded)
-	_ = w.Close()
-	return "#run=" + base64.RawURLEncoding.EncodeToString(packed.Bytes())
+	return link
 }
 
 // next shows the class a position at least so many events later, and returns its event.

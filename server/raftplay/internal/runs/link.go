@@ -16,14 +16,11 @@ import (
 	sessionpb "raftplay/core/pb/sessionpb/v1"
 	"raftplay/internal/files/input"
 	"raftplay/internal/files/recordingfile"
+	"raftplay/server/share"
 )
 
-// The page has the same limit on values; see ui/src/source/runs/shareLink.ts.
-const (
-	linkValuesMax = 1_500_000
-	// The page packs a run into at most 4 MiB. Base64 and line breaks make that longer.
-	linkBytesMax = 8 << 20
-)
+// The page packs a run into at most 4 MiB. Base64 and line breaks make that longer.
+const linkBytesMax = 8 << 20
 
 var (
 	// linkPattern finds the kind of a link and its data, in what unwrap returns.
@@ -78,8 +75,8 @@ func decodeLink(text string) (*sessionpb.Run, error) {
 	}
 
 	run := &sessionpb.Run{}
-	if recordingfile.HasMoreValues(encoded, run, linkValuesMax) {
-		return nil, input.Problemf(input.ErrTooLarge, "is too large: its run has more than %d values", linkValuesMax)
+	if recordingfile.HasMoreValues(encoded, run, share.LinkValuesMax) {
+		return nil, input.Problemf(input.ErrTooLarge, "is too large: its run has more than %d values", share.LinkValuesMax)
 	}
 	// The sender's note is an unknown field, which only the page shows.
 	if err := (proto.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(encoded, run); err != nil {

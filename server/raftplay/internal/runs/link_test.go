@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"google.golang.org/protobuf/proto"
+
+	"raftplay/server/share"
 )
 
 func TestALinkHasTheRunThatWasExportedWithItHoweverItArrives(t *testing.T) {
@@ -66,7 +68,7 @@ func TestALinkWithoutARunGetsASentence(t *testing.T) {
 		"the link has a lesson, not a run":   "https://raft.example/#lesson=abcd",
 		"the link has a solution, not a run": "https://raft.example/#solution=abcd",
 		"the link contains no run":           linkWith(t, nil),
-		"more than 1500000 values":           linkWith(t, bytes.Repeat(emptyAction, linkValuesMax+1)),
+		"more than 1500000 values":           linkWith(t, bytes.Repeat(emptyAction, share.LinkValuesMax+1)),
 		"the link is too large":              linkWith(t, make([]byte, 129<<20)),
 		"the link has no run":                "https://raft.example/#learn/05-tie",
 	} {

@@ -3,7 +3,6 @@ package sim
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -11,7 +10,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/protobuf/encoding/protojson"
 
 	findpb "raftplay/core/pb/findpb/v1"
 	sessionpb "raftplay/core/pb/sessionpb/v1"
@@ -21,6 +19,7 @@ import (
 	"raftplay/internal/text/usertext"
 	"raftplay/server/raftplay/internal/cli"
 	"raftplay/server/raftplay/internal/runs"
+	"raftplay/server/share"
 )
 
 // findFlags holds the flags of `raftplay sim find`. Of those of `sim run`, it has the settings.
@@ -161,17 +160,11 @@ func (o *findFlags) await(
 	return found, progress, err
 }
 
-// encodeRun indents by itself, because protojson varies its white space from one build to the next.
 func encodeRun(out io.Writer, run *sessionpb.Run) error {
-	text, err := protojson.Marshal(run)
-	if err != nil {
-		return err
+	text, err := share.Encode(run)
+	if err == nil {
+		_, err = out.Write(text)
 	}
-	var indented bytes.Buffer
-	if err := json.Indent(&indented, append(usertext.JSON(text), '\n'), "", "  "); err != nil {
-		return err
-	}
-	_, err = indented.WriteTo(out)
 	return err
 }
 

@@ -10,12 +10,12 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/protobuf/encoding/protojson"
 
 	"raftplay/core/sim"
 	"raftplay/internal/swarm"
 	"raftplay/internal/text/usertext"
 	"raftplay/server/raftplay/internal/cli"
+	"raftplay/server/share"
 )
 
 // seedsMax bounds --seeds to a few days of work.
@@ -239,12 +239,12 @@ func minimize(ctx context.Context, p *cli.Program, o *swarmFlags, seed uint64) (
 		shown.Count(uint64(tries), swarm.ShrinkTriesMax, fmt.Sprintf("tries to shorten seed %d, %d actions left", seed, actions))
 	})
 	shown.Clear()
-	text, err := protojson.MarshalOptions{Multiline: true}.Marshal(run)
+	text, err := share.Encode(run)
 	if err != nil {
 		return "", err
 	}
 	name := filepath.Join(o.folder, fmt.Sprintf("raftplay-seed-%d.json", seed))
-	return name, os.WriteFile(name, append(text, '\n'), 0o600)
+	return name, os.WriteFile(name, text, 0o600)
 }
 
 // printSwarm prints the summary. With --coverage, it returns what never happened.
