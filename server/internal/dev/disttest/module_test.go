@@ -47,7 +47,9 @@ func TestAnotherModuleImportsACloneAsTheManualSays(t *testing.T) {
 		must(t, os.WriteFile(filepath.Join(module, pkg, "example_test.go"), example, 0o644))
 	}
 
-	if got := run(t, module, "sh", "-ec", start); !strings.HasSuffix(got, strings.TrimSpace(output)) {
+	// The manual shortens the link, which differs between versions.
+	want := regexp.MustCompile(strings.ReplaceAll(regexp.QuoteMeta(strings.TrimSpace(output)), "…", `[\w-]+`) + "$")
+	if got := run(t, module, "sh", "-ec", start); !want.MatchString(got) {
 		t.Errorf("the program prints\n%s\nbut docs/go.md has\n%s", got, output)
 	}
 	if got := run(t, module, "go", "test", "-vet=off", "-v", "./..."); strings.Count(got, "--- PASS: Example") != len(packages) {
