@@ -66,7 +66,7 @@ test("every-directive.md, which the next release will record, uses all of the sy
   expect(groups.flatMap(unused)).toEqual([]);
 
   // The compiler checks that these have every kind.
-  const partKinds: Record<Part["kind"], 0> = { store: 0, entry: 0, link: 0, messages: 0, answer: 0, panel: 0 };
+  const partKinds: Record<Part["kind"], 0> = { store: 0, entry: 0, link: 0, function: 0, messages: 0, answer: 0, panel: 0 };
   const lineKinds: Record<ScriptLine["kind"], 0> = { command: 0, until: 0, wait: 0, back: 0 };
   const firstWord = (text: string): string => text.split(" ")[0].replace(/\d+/, "");
   const documented = /^## Scenes$.*?```\n(.*?)```/ms.exec(readFileSync("../docs/lessons.md", "utf8"))![1].trim().split("\n");

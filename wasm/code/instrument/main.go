@@ -1,5 +1,5 @@
 // Command instrument prepares the build behind the tab Code. It runs in the repository, with the environment of that build, and writes
-// into a folder:
+// into a folder of it:
 //
 //   - copies of the store, of the simulator's driver and of raft, with a call of package probe before each statement
 //   - overlay.json, with which `go build -overlay` takes these copies instead of the originals
@@ -54,10 +54,6 @@ type source struct {
 }
 
 func instrument(folder string) error {
-	folder, err := filepath.Abs(folder)
-	if err != nil {
-		return err
-	}
 	loaded, err := load()
 	if err != nil {
 		return err
@@ -90,7 +86,8 @@ func instrument(folder string) error {
 	ownModule, ownErr := os.ReadFile("go.mod")
 	raftsModule, raftErr := os.ReadFile(raft.GoMod)
 	files["raft/go.mod"] = raftsModule
-	files["go.mod.txt"] = fmt.Appendf(ownModule, "\nreplace %s => %q\n", raftModule, filepath.Join(folder, "raft"))
+	// The program records this path, so an absolute one would make it differ from one checkout to another.
+	files["go.mod.txt"] = fmt.Appendf(ownModule, "\nreplace %s => %q\n", raftModule, "./"+path.Join(folder, "raft"))
 	overlay["go.mod"] = filepath.Join(folder, "go.mod.txt")
 	var overlayErr, indexErr error
 	files["overlay.json"], overlayErr = json.Marshal(map[string]any{"Replace": overlay})

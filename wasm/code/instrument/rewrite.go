@@ -149,6 +149,7 @@ func (r *rewriter) addStatements(list []ast.Stmt) {
 	for _, statement := range list {
 		switch statement.(type) {
 		case *ast.CaseClause, *ast.CommClause: // These are the body of a switch, and get their probes after the colon.
+		case *ast.BlockStmt: // Only its statements do anything.
 		default:
 			r.insert(statement.Pos(), r.probe(statement))
 		}

@@ -45,6 +45,14 @@ export function countAlikeBefore(eventLog: EventLog, { seq, step, kind, storeId 
   return count;
 }
 
+/** The commit that has let a store apply an entry in the same step. A caption tells both at once, and the commit is what decides. */
+export function commitBefore(eventLog: EventLog, { seq, step, kind, storeId }: LoggedEvent): LoggedEvent | undefined {
+  for (let other = eventAt(eventLog, seq - 1); kind === "applied" && other?.step === step; other = eventAt(eventLog, other.seq - 1)) {
+    if (other.kind === "committed" && other.storeId === storeId) return other;
+  }
+  return undefined;
+}
+
 /** A message opens in the step that has made it, which is an earlier one if it had to wait for the disk. */
 export async function openEvent(event: LoggedEvent, alikeBefore: number, traces: Traces): Promise<Opening> {
   const { storeId } = event;

@@ -146,33 +146,6 @@ export function lineOf({ call, statement }: Spot, { index }: Sources): Line {
   return { file, line: statement === undefined ? line : index.statements[statement][1] };
 }
 
-/** Fewer lines are as quick to pass over as their fold. */
-const foldedLinesMin = 4;
-
-/** The stretches of a call's function in which nothing ran, without the comments that belong to the next line that did. */
-export function linesSkipped(call: Call, sources: Sources): [first: number, last: number][] {
-  const { files, functions, statements } = sources.index;
-  const { file, line: start, lastLine } = functions[call.goFunction];
-  const text = files[file].text.split("\n");
-  // A function literal may have run, in a call of its own.
-  const ran = linesRun([call, ...descendantsOf(call).filter(({ name }) => name.endsWith(".func"))], file, sources);
-  const starts = statements.flatMap(([owner, line]) => (functions[owner].file === file && line > start && line < lastLine ? [line] : []));
-  const stretches: [number, number][] = [];
-  const ends = [...ran, lastLine].filter((line) => line >= start && line <= lastLine).sort((a, b) => a - b);
-  ends.forEach((end, at) => {
-    const skipped = starts.filter((line) => line > (ends[at - 1] ?? start) && line < end);
-    if (skipped.length === 0) return;
-    let [first, last] = [Math.min(...skipped), end - 1];
-    while (/^\s*\/\//.test(text[first - 2])) first--;
-    // Braces and the keyword else show which branch was taken.
-    while (last > Math.max(...skipped) && /^\s*(\/\/|\}( else \{)?$|$)/.test(text[last - 1])) last--;
-    if (last - first + 1 >= foldedLinesMin) stretches.push([first, last]);
-  });
-  return stretches;
-}
-
-const descendantsOf = ({ children }: Call): Call[] => children.flatMap((child) => [child, ...descendantsOf(child)]);
-
 /** The lines of a file that ran in some calls. */
 export function linesRun(calls: readonly Call[], file: number, { index }: Sources): Set<number> {
   const lines = new Set<number>();

@@ -1,8 +1,9 @@
 <!-- One file of the source, at a place. -->
 <script lang="ts">
   import { catalog } from "../../../i18n";
+  import { foldsOf } from "../../../model/code/folds";
   import type { Sources } from "../../../model/code/sources";
-  import { linesRun, linesSkipped, type Call } from "../../../model/code/trace";
+  import { linesRun, type Call } from "../../../model/code/trace";
   import type { Place } from "./shownCode.svelte";
   import { Viewer, type Handlers } from "./viewer";
 
@@ -32,7 +33,7 @@
       line,
       ran: spot ? linesRun([spot.call], file, sources) : all,
       ranElsewhere: all,
-      skipped: spot ? linesSkipped(spot.call, sources).filter(([first, last]) => line < first || line > last) : [],
+      folds: spot ? foldsOf(spot.call, sources).filter(({ first, last }) => line < first || line > last) : [],
     });
   });
 

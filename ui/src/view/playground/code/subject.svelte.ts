@@ -1,5 +1,5 @@
 /** Decides what the tab Code is about: what the reader or a lesson has asked for, or else the latest event. */
-import { countAlikeBefore, latestEventOf } from "../../../model/code/opening";
+import { commitBefore, countAlikeBefore, latestEventOf } from "../../../model/code/opening";
 import { eventAt } from "../../../model/eventLog/eventLog";
 import type { LoggedEvent } from "../../../model/eventLog/loggedEvent";
 import { contributions } from "../../session/contributions.svelte";
@@ -56,6 +56,9 @@ export class CodeSubject {
   /** Step ends after all that follows from a moment. The reader is after the event that the caption tells. */
   #toldEvent(): LoggedEvent | undefined {
     if (!stepping.progress?.isCurrent) return undefined;
-    return this.#moment.events.find(({ storeId, kind }) => storeId > 0 && kind !== "violation" && [0, storeId].includes(this.storeId));
+    const told = this.#moment.events.filter(({ storeId, kind }) => storeId > 0 && kind !== "violation" && [0, storeId].includes(this.storeId));
+    // If several stores do the same, the stage highlights the last one.
+    const event = told.findLast(({ kind }) => kind === told[0].kind);
+    return event && (commitBefore(onScreen.eventLog, event) ?? event);
   }
 }

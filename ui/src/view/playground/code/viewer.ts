@@ -6,6 +6,7 @@ import { Decoration, EditorView, highlightActiveLineGutter, keymap, lineNumbers 
 import { parser } from "@lezer/go";
 import { tags } from "@lezer/highlight";
 import { t, tn } from "../../../i18n";
+import { isComment, type Fold } from "../../../model/code/folds";
 import type { SourceFile } from "../../../model/code/sources";
 
 export interface Shown {
@@ -14,8 +15,7 @@ export interface Shown {
   /** The lines that ran in the call that is shown, and in other calls of the same turn. */
   readonly ran: ReadonlySet<number>;
   readonly ranElsewhere: ReadonlySet<number>;
-  /** The first and the last line of each fold. */
-  readonly skipped: readonly (readonly [number, number])[];
+  readonly folds: readonly Fold[];
 }
 
 export interface Handlers {
@@ -52,10 +52,17 @@ const theme = EditorView.theme({
 
 const go = LRLanguage.define({ parser });
 
-function foldLabel(_view: EditorView, onclick: (event: Event) => void, lines: number): HTMLElement {
+function describeFold({ doc }: EditorState, { from, to }: { from: number; to: number }): string {
+  const lines = doc.sliceString(from, to).split("\n");
+  return lines.every(isComment)
+    ? tn(lines.length, "{count} more line of comment", "{count} more lines of comment")
+    : tn(lines.length, "{count} line did not run", "{count} lines did not run");
+}
+
+function foldLabel(_view: EditorView, onclick: (event: Event) => void, description: string): HTMLElement {
   const label = document.createElement("span");
   label.className = "fold";
-  label.textContent = `⋯ ${tn(lines, "{count} line did not run", "{count} lines did not run")}`;
+  label.textContent = `⋯ ${description}`;
   label.onclick = onclick;
   return label;
 }
@@ -78,7 +85,7 @@ export class Viewer {
       theme,
       lineNumbers({ domEventHandlers: { click: (view, { from }) => (view.dispatch({ selection: { anchor: from } }), true) } }),
       highlightActiveLineGutter(),
-      codeFolding({ preparePlaceholder: ({ doc }, { from, to }) => doc.lineAt(to).number - doc.lineAt(from).number + 1, placeholderDOM: foldLabel }),
+      codeFolding({ preparePlaceholder: describeFold, placeholderDOM: foldLabel }),
       EditorView.lineWrapping,
       EditorState.tabSize.of(2),
       EditorState.readOnly.of(true),
@@ -101,7 +108,7 @@ export class Viewer {
     this.#view = new EditorView({ parent: root, root });
   }
 
-  show({ file, line, ran, ranElsewhere, skipped }: Shown): void {
+  show({ file, line, ran, ranElsewhere, folds }: Shown): void {
     const view = this.#view;
     if (file !== this.#file) {
       if (this.#file) this.#states.set(this.#file, view.state);
@@ -124,7 +131,7 @@ export class Viewer {
           EditorView.decorations.of(Decoration.set([...marks, mark(line, "current")], true)),
           EditorView.contentAttributes.of(attributes),
         ]),
-        ...skipped.map(([first, last]) => foldEffect.of({ from: doc.line(first).from, to: doc.line(last).to })),
+        ...folds.map(({ first, last }) => foldEffect.of({ from: doc.line(first).from, to: doc.line(last).to })),
         EditorView.scrollIntoView(anchor, { y: "start" }),
       ],
     });
