@@ -45,6 +45,7 @@ type takenInside struct {
 type loopNotes struct {
 	input inputNote
 	ready readyNote
+	batch batchNote
 	// open are the commands whose callbacks have not been called.
 	open   []*operation
 	called [calledMax]calledNote // oldest first
@@ -139,6 +140,7 @@ func (i *Inspector) sending() {
 func (i *Inspector) writing(id uint64) {
 	if i != nil {
 		i.loop.ready.writeID = id
+		i.loop.batch.keep(id, &i.loop.ready.Ready, i.w.now)
 	}
 }
 

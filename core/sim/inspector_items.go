@@ -35,6 +35,7 @@ const (
 	kindRead
 	kindResponse
 	kindCalled
+	kindDisk
 )
 
 // Fields of insidepb.Inside and insidepb.InsideItem.
@@ -48,6 +49,7 @@ const (
 	fieldOperation = 10
 	fieldBatch     = 11
 	fieldWrite     = 12
+	fieldContents  = 13
 )
 
 // insideItem is an insidepb.InsideItem. At most one of message, operation and body is set.
@@ -60,10 +62,11 @@ type insideItem struct {
 	response              *raftcmdpb.RaftCommandResponse
 	body                  proto.Message
 	bodyField             protowire.Number
+	contents              []byte
 }
 
 // itemLists has the encoded items of each kind, and counts those beyond the limit.
-type itemLists [kindCalled + 1]struct {
+type itemLists [kindDisk + 1]struct {
 	items [][]byte
 	more  uint64
 }
@@ -93,6 +96,9 @@ func (l *itemLists) add(kind itemKind, item *insideItem) {
 	if item.body != nil {
 		body, _ := proto.Marshal(item.body) // It only fails on text that is not UTF-8, which events must not have either.
 		b = appendField(b, item.bodyField, body)
+	}
+	if item.contents != nil {
+		b = appendField(b, fieldContents, item.contents)
 	}
 	list.items = append(list.items, b)
 }
@@ -125,6 +131,7 @@ func (i *Inspector) encodeItems() (encoded []byte) {
 		i.addReady(&lists)
 	}
 	i.addCallbacks(&lists, m)
+	i.addBatch(&lists)
 	for kind := range lists {
 		for at, item := range lists[kind].items {
 			if at == itemsPerKindMax-1 {

@@ -146,6 +146,102 @@ func EncodedPair(reader engine.Reader, key []byte) (engineKey, stored []byte, va
 	return engineKey, stored, len(stored) - len(value), true
 }
 
+// KeyKind says what an engine key holds.
+type KeyKind uint8
+
+const (
+	KeyUnknown KeyKind = iota
+	KeyIdent
+	KeyEntry
+	KeyRaftState
+	KeyApplyState
+	KeyClient
+	KeyRegion
+	KeyUser
+	KeyPromise
+	KeyReservedID
+	// KeyPeerBound is the bound of a range with a region's log, raft state, apply state and client records.
+	KeyPeerBound
+	// KeyStagedBound is the bound of a range with a region's staged pairs.
+	KeyStagedBound
+	// KeyKinds is the number of kinds.
+	KeyKinds
+)
+
+// DecodedKey is an engine key in parts, for viewers.
+type DecodedKey struct {
+	Kind     KeyKind
+	RegionID uint64
+	// Number is the index of an entry, or the id of a client.
+	Number  uint64
+	UserKey []byte
+	// IsStaged is set for a pair of a snapshot that has not been installed. The other fields then describe its final key.
+	IsStaged bool
+}
+
+// regionPrefixBytes is the length of the part of a key that ends with its region.
+const regionPrefixBytes = 10
+
+// DecodeKey decodes an engine key, or the bound of a range that the store deletes.
+func DecodeKey(key []byte) DecodedKey {
+	switch {
+	case len(key) > 0 && key[0] == dataPrefix:
+		return DecodedKey{Kind: KeyUser, UserKey: key[1:]}
+	case string(key) == string(identKey):
+		return DecodedKey{Kind: KeyIdent}
+	case string(key) == string(promiseKey):
+		return DecodedKey{Kind: KeyPromise}
+	case len(key) < regionPrefixBytes || key[0] != localPrefix:
+		return DecodedKey{}
+	}
+	var decoded DecodedKey
+	switch space, rest := key[1], key[regionPrefixBytes:]; {
+	case space == regionSpace && len(rest) == 0:
+		decoded.Kind = KeyRegion
+	case space == reservedSpace && len(rest) == 0:
+		decoded.Kind = KeyReservedID
+	case space == stagedSpace && len(rest) == 0:
+		decoded.Kind = KeyStagedBound
+	case space == stagedSpace:
+		decoded = DecodeKey(rest)
+		decoded.IsStaged = true
+	case space == raftSpace && len(rest) > 0:
+		decoded.Kind, decoded.Number = decodeRaftSuffix(rest[0], rest[1:])
+	}
+	decoded.RegionID = lastNumber(key[:regionPrefixBytes])
+	return decoded
+}
+
+func decodeRaftSuffix(suffix byte, number []byte) (KeyKind, uint64) {
+	switch {
+	case suffix == logSuffix && len(number) == 8:
+		return KeyEntry, lastNumber(number)
+	case suffix == clientSuffix && len(number) == 8:
+		return KeyClient, lastNumber(number)
+	case suffix == raftSuffix:
+		return KeyRaftState, 0
+	case suffix == applySuffix:
+		return KeyApplyState, 0
+	case suffix == 0 || suffix == 0xff:
+		return KeyPeerBound, 0
+	}
+	return KeyUnknown, 0
+}
+
+// DecodeValue decodes what the store has put under the key. number is a stored number, or the revision of a user's value. data is the
+// user's value, the entry's data, or the encoded message that the key space names.
+func (k DecodedKey) DecodeValue(stored []byte) (entry *raftpb.Entry, number uint64, data []byte) {
+	switch k.Kind {
+	case KeyEntry:
+		entry = decodeLogEntry(k.Number, stored)
+		return entry, 0, entry.Data
+	case KeyUser, KeyPromise, KeyReservedID:
+		number, data = decodeValue(stored)
+		return nil, number, data
+	}
+	return nil, 0, stored
+}
+
 // encode marshals one of the store's own messages, which cannot fail.
 func encode(m proto.Message) []byte {
 	data, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"reflect"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -44,5 +45,29 @@ func compareEncoding(t *testing.T, encoded []byte, want, into proto.Message) {
 	}
 	if !proto.Equal(into, want) {
 		t.Fatalf("got %v, want %v", into, want)
+	}
+}
+
+func TestDecodeKeyInvertsEveryKindOfKey(t *testing.T) {
+	for key, want := range map[string]DecodedKey{
+		string(identKey):                           {Kind: KeyIdent},
+		string(promiseKey):                         {Kind: KeyPromise},
+		string(logKey(7, 300)):                     {Kind: KeyEntry, RegionID: 7, Number: 300},
+		string(raftKey(7, raftSuffix)):             {Kind: KeyRaftState, RegionID: 7},
+		string(raftKey(7, applySuffix)):            {Kind: KeyApplyState, RegionID: 7},
+		string(raftKey(7, 0xff)):                   {Kind: KeyPeerBound, RegionID: 7},
+		string(clientKey(7, 9)):                    {Kind: KeyClient, RegionID: 7, Number: 9},
+		string(regionKey(7)):                       {Kind: KeyRegion, RegionID: 7},
+		string(reservedKey(7)):                     {Kind: KeyReservedID, RegionID: 7},
+		string(dataKey([]byte("k"))):               {Kind: KeyUser, UserKey: []byte("k")},
+		string(stagedKey(7, nil)):                  {Kind: KeyStagedBound, RegionID: 7},
+		string(stagedKey(7, clientKey(7, 9))):      {Kind: KeyClient, RegionID: 7, Number: 9, IsStaged: true},
+		string(stagedKey(7, dataKey([]byte("k")))): {Kind: KeyUser, RegionID: 7, UserKey: []byte("k"), IsStaged: true},
+		string(raftKey(7, logSuffix)):              {RegionID: 7},
+		"":                                         {},
+	} {
+		if got := DecodeKey([]byte(key)); !reflect.DeepEqual(got, want) {
+			t.Errorf("%x is decoded as %+v, want %+v", key, got, want)
+		}
 	}
 }

@@ -56,6 +56,8 @@ const (
 	InsideKind_INSIDE_KIND_RESPONSE InsideKind = 12
 	// One of the last three callbacks of clients that were called, at time_micros.
 	InsideKind_INSIDE_KIND_CALLED InsideKind = 13
+	// The last batch that the disk was given, at time_micros, and its contents. The disk may still be writing it.
+	InsideKind_INSIDE_KIND_DISK InsideKind = 14
 )
 
 // Enum value maps for InsideKind.
@@ -75,6 +77,7 @@ var (
 		11: "INSIDE_KIND_READ",
 		12: "INSIDE_KIND_RESPONSE",
 		13: "INSIDE_KIND_CALLED",
+		14: "INSIDE_KIND_DISK",
 	}
 	InsideKind_value = map[string]int32{
 		"INSIDE_KIND_UNSPECIFIED":        0,
@@ -91,6 +94,7 @@ var (
 		"INSIDE_KIND_READ":               11,
 		"INSIDE_KIND_RESPONSE":           12,
 		"INSIDE_KIND_CALLED":             13,
+		"INSIDE_KIND_DISK":               14,
 	}
 )
 
@@ -188,7 +192,9 @@ type InsideItem struct {
 	// Without peers and times.
 	Batch *v1.WriteStarted `protobuf:"bytes,11,opt,name=batch,proto3" json:"batch,omitempty"`
 	// Without entries.
-	Write         *v1.PeerWrite `protobuf:"bytes,12,opt,name=write,proto3" json:"write,omitempty"`
+	Write *v1.PeerWrite `protobuf:"bytes,12,opt,name=write,proto3" json:"write,omitempty"`
+	// An encoded BatchContents.
+	Contents      []byte `protobuf:"bytes,13,opt,name=contents,proto3" json:"contents,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -293,6 +299,13 @@ func (x *InsideItem) GetWrite() *v1.PeerWrite {
 	return nil
 }
 
+func (x *InsideItem) GetContents() []byte {
+	if x != nil {
+		return x.Contents
+	}
+	return nil
+}
+
 var File_insidepb_v1_insidepb_proto protoreflect.FileDescriptor
 
 const file_insidepb_v1_insidepb_proto_rawDesc = "" +
@@ -301,7 +314,7 @@ const file_insidepb_v1_insidepb_proto_rawDesc = "" +
 	"\x06Inside\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x04R\x04step\x12\x16\n" +
 	"\x06events\x18\x02 \x01(\rR\x06events\x12-\n" +
-	"\x05items\x18\x03 \x03(\v2\x17.insidepb.v1.InsideItemR\x05items\"\xb0\x03\n" +
+	"\x05items\x18\x03 \x03(\v2\x17.insidepb.v1.InsideItemR\x05items\"\xcc\x03\n" +
 	"\n" +
 	"InsideItem\x12+\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x17.insidepb.v1.InsideKindR\x04kind\x12\x12\n" +
@@ -317,7 +330,8 @@ const file_insidepb_v1_insidepb_proto_rawDesc = "" +
 	"\toperation\x18\n" +
 	" \x01(\v2\x17.sessionpb.v1.OperationR\toperation\x120\n" +
 	"\x05batch\x18\v \x01(\v2\x1a.sessionpb.v1.WriteStartedR\x05batch\x12-\n" +
-	"\x05write\x18\f \x01(\v2\x17.sessionpb.v1.PeerWriteR\x05write*\xf9\x02\n" +
+	"\x05write\x18\f \x01(\v2\x17.sessionpb.v1.PeerWriteR\x05write\x12\x1a\n" +
+	"\bcontents\x18\r \x01(\fR\bcontents*\x8f\x03\n" +
 	"\n" +
 	"InsideKind\x12\x1b\n" +
 	"\x17INSIDE_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
@@ -334,7 +348,8 @@ const file_insidepb_v1_insidepb_proto_rawDesc = "" +
 	"\x12\x14\n" +
 	"\x10INSIDE_KIND_READ\x10\v\x12\x18\n" +
 	"\x14INSIDE_KIND_RESPONSE\x10\f\x12\x16\n" +
-	"\x12INSIDE_KIND_CALLED\x10\rB'Z%raftplay/core/pb/insidepb/v1;insidepbb\x06proto3"
+	"\x12INSIDE_KIND_CALLED\x10\r\x12\x14\n" +
+	"\x10INSIDE_KIND_DISK\x10\x0eB'Z%raftplay/core/pb/insidepb/v1;insidepbb\x06proto3"
 
 var file_insidepb_v1_insidepb_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_insidepb_v1_insidepb_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
