@@ -11,7 +11,7 @@ import { formatCount, formatSeconds, formatSize, joinClauses, joinFacts, joinSen
 import { displayRole, type DisplayRole } from "../state/members";
 import { findEntry, findPeer } from "../state/regions";
 import type { Cluster } from "../state/state";
-import { envelope, isInput, sendingPart, type Callback, type Envelope, type Input, type Ready, type Some } from "./loop";
+import { envelope, isInput, sendingPart, type Callback, type DiskBatch, type Envelope, type Input, type Ready, type Some } from "./loop";
 import { countMessages } from "./messageCounts";
 import { partDescriptions, type PartName } from "./parts";
 import type { InsideInstant, Missing } from "./round";
@@ -25,6 +25,8 @@ export interface InsideModel {
   readonly role: DisplayRole;
   readonly missing: Missing | null;
   readonly rows: Readonly<Record<PartName, readonly Row[]>>;
+  /** isWriting: the disk has not finished it. */
+  readonly batch: (DiskBatch & { readonly isWriting: boolean }) | null;
   /** What the store does at `timeMicros`, and what it waits for afterwards. */
   readonly now: Status;
   readonly waiting: Status;
@@ -53,6 +55,7 @@ export function insideModel(instant: InsideInstant): InsideModel {
     callbacks: callbackRows(instant),
   };
   const role = displayRole(store, findPeer(store, regionId));
+  const { disk } = loop;
   return {
     storeId: store.id,
     seq: cluster.seq,
@@ -60,6 +63,7 @@ export function insideModel(instant: InsideInstant): InsideModel {
     role,
     missing,
     rows,
+    batch: disk && { ...disk, isWriting: store.writes.some((w) => w.id === Number(disk.writeId)) },
     now: workingStatus(instant) ?? waiting,
     waiting,
   };

@@ -36,6 +36,13 @@ export interface Ready {
   readonly isAdvanced: boolean;
 }
 
+/** The last batch that the disk was given. */
+export interface DiskBatch extends Pick<WriteStarted, "writeId" | "mustSync" | "sizeBytes"> {
+  readonly micros: number;
+  /** An encoded BatchContents. */
+  readonly contents: Uint8Array;
+}
+
 export interface Callback {
   readonly awaits: "raft" | "ready" | "entry" | "quorum" | "read index" | "advance" | "nothing";
   /** 0: the store has proposed the command itself. */
@@ -57,6 +64,7 @@ export interface Loop {
   readonly hibernating: Some<number>;
   readonly isBuilding: boolean;
   readonly ready: Ready | null;
+  readonly disk: DiskBatch | null;
   readonly waiting: Some<Callback>;
   /** Oldest first. */
   readonly called: readonly Callback[];
@@ -95,6 +103,7 @@ export function loopFromItems(all: readonly InsideItem[]): Loop {
   const outgoing = (item: InsideItem): Outgoing => ({ ...envelope(item.message!), isSent: item.done });
   const input = all.find((item) => item.kind === InsideKind.INPUT);
   const ready = all.find((item) => item.kind === InsideKind.READY);
+  const disk = all.find((item) => item.kind === InsideKind.DISK);
   return {
     input: input ? { ...readInput(input), micros: Number(input.timeMicros), isLate: !input.done } : null,
     queued: some(readInput, InsideKind.QUEUED),
@@ -111,6 +120,7 @@ export function loopFromItems(all: readonly InsideItem[]): Loop {
           isAdvanced: ready.done,
         }
       : null,
+    disk: disk ? { ...disk.batch!, micros: Number(disk.timeMicros), contents: disk.contents } : null,
     waiting: some(readCallback, InsideKind.RESPONSE, InsideKind.PROPOSAL, InsideKind.READ),
     called: some(readCallback, InsideKind.CALLED).items,
   };
@@ -180,6 +190,7 @@ export function loopFromEvents(store: Store, events: readonly Event[], before: (
     hibernating: none,
     isBuilding: false,
     ready,
+    disk: null,
     waiting: none,
     called: [],
   };

@@ -25,9 +25,24 @@
     onpoint?: (part: PartName | null) => void;
     /** The id of the element that explains a part. */
     explainedBy?: (part: PartName) => string;
+    /** The disk opens and closes the list of its batch. */
+    isBatchOpen?: boolean;
+    ontogglebatch?: () => void;
   }
 
-  const { model, layout, zoom = 1, moves, marked = [], hovered = noSelection, onhover, onpoint, explainedBy }: Props = $props();
+  const {
+    model,
+    layout,
+    zoom = 1,
+    moves,
+    marked = [],
+    hovered = noSelection,
+    onhover,
+    onpoint,
+    explainedBy,
+    isBatchOpen,
+    ontogglebatch,
+  }: Props = $props();
   const id = $props.id();
   const hatch = `${id}-hatch`;
   const lapMillis = 1400;
@@ -63,7 +78,14 @@
     if (!onpoint) return { role: "img" };
     const [show, hide] = [() => onpoint(part), () => onpoint(null)];
     const handlers = { onmouseenter: show, onfocus: show, onclick: show, onmouseleave: hide, onblur: hide };
-    return { role: "button", tabindex: 0, "aria-describedby": explainedBy?.(part), ...handlers };
+    const button = { role: "button", tabindex: 0, "aria-describedby": explainedBy?.(part), ...handlers };
+    return part === "disk" ? { ...button, "aria-expanded": isBatchOpen, onclick: ontogglebatch, onkeydown: pressDisk } : button;
+  }
+
+  function pressDisk(event: KeyboardEvent): void {
+    if (event.key !== "Enter" && event.key !== " ") return;
+    event.preventDefault();
+    ontogglebatch?.();
   }
 </script>
 
@@ -179,6 +201,10 @@
   .part[tabindex] {
     outline: none;
     cursor: help;
+  }
+
+  .part[aria-expanded] {
+    cursor: pointer;
   }
 
   .contents {

@@ -12,6 +12,7 @@
   import { noSelection, type Selection } from "../../../model/navigation/selection";
   import type { Cluster } from "../../../model/state/state";
   import { canvasTheme } from "../../widgets/canvasTheme.svelte";
+  import LazyComponent from "../../widgets/LazyComponent.svelte";
   import { takeFocus } from "../../widgets/takeFocus";
   import InsideFigure from "./InsideFigure.svelte";
   import { layoutInside, zoomFor } from "./insideLayout";
@@ -96,6 +97,21 @@
     return model?.missing === "unavailable" ? t("This picture is made from events, and lacks what is filtered out of them.") : "";
   });
 
+  let figure: HTMLElement;
+  let isBatchOpen = $state(false);
+
+  function toggleBatch(): void {
+    isBatchOpen = !isBatchOpen;
+    if (!isBatchOpen) void tick().then(() => figure?.querySelector<SVGElement>("[data-part=disk]")?.focus());
+  }
+
+  /** Escape closes the batch first, and the store only after that. */
+  function onkeydown(event: KeyboardEvent): void {
+    if (event.key !== "Escape" || !isBatchOpen) return;
+    event.preventDefault();
+    toggleBatch();
+  }
+
   /** The focus goes back when the store is closed. */
   function holdFocus(element: HTMLElement): () => void {
     const [area, opener] = [element.parentElement, document.activeElement];
@@ -120,12 +136,14 @@
 
 <svelte:window bind:innerHeight />
 
+<!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
 <section
   class={["inside", { presenting }]}
   aria-label={t("Inside {store}", { store: storeName(storeId) })}
   aria-busy={shown.isBehind}
   data-seq={model?.seq}
   tabindex="-1"
+  {onkeydown}
   {@attach holdFocus}
 >
   {#if !presenting}<header>
@@ -164,7 +182,7 @@
         {/each}
       </div>
     </header>{/if}
-  <div class="figure" bind:clientWidth={width} bind:clientHeight={height}>
+  <div class="figure" bind:this={figure} bind:clientWidth={width} bind:clientHeight={height}>
     {#if model && layout}
       <InsideFigure
         {model}
@@ -176,21 +194,28 @@
         moves={!reducedMotion}
         onpoint={presenting ? undefined : (part) => (pointed = part)}
         explainedBy={idOf}
+        {isBatchOpen}
+        ontogglebatch={toggleBatch}
       />
     {:else if !model && cluster.seq > 0}
       <p class="muted">{t("{store} does not exist at this instant. Choose another store.", { store: storeName(storeId) })}</p>
     {/if}
   </div>
   {#if !presenting && model && layout}
+    <LazyComponent wanted={isBatchOpen} load={() => import("./BatchList.svelte")}>
+      {#snippet children(BatchList)}<BatchList {model} peerStores={cluster.peerStores} onclose={toggleBatch} />{/snippet}
+    </LazyComponent>
     <p class={["hint muted", { optional: !limitation }]}>
-      {limitation || t("Point at a part or tap it to learn what it does, and its names here and in TiKV.")}
+      {limitation ||
+        t("Point at a part or tap it to learn what it does, and its names here and in TiKV. Click the disk to list its batch.")}
     </p>
-    <PartExplanation {model} part={pointed} isAbove={(explained?.label.y ?? 0) > layout.height / 2} {idOf} />
+    <PartExplanation {model} part={isBatchOpen ? null : pointed} isAbove={(explained?.label.y ?? 0) > layout.height / 2} {idOf} />
   {/if}
 </section>
 
 <style>
   .hint {
+    grid-column: 1 / -1;
     font-size: 0.925rem;
     text-align: center;
   }
@@ -200,7 +225,7 @@
     inset: 0;
     z-index: 2;
     display: grid;
-    grid-template: auto minmax(0, 1fr) auto / minmax(0, 1fr);
+    grid-template: auto minmax(0, 1fr) auto / minmax(0, 1fr) auto;
     padding: 0.2rem 0.4rem;
     outline: none;
     background: var(--bg);
@@ -216,6 +241,7 @@
     font-size: max(1rem, 2.6vh);
 
     .figure {
+      grid-row: 1;
       overflow: hidden;
     }
 
@@ -225,6 +251,7 @@
   }
 
   header {
+    grid-column: 1 / -1;
     display: flex;
     align-items: center;
     gap: 0.5rem;
@@ -279,8 +306,28 @@
   }
 
   .figure {
+    grid-area: 2 / 1;
     overflow: hidden auto;
     scrollbar-width: thin;
+  }
+
+  /* The batch takes the place of the loop, unless a flat loop fits beside it. */
+  .inside > :global(.batch) {
+    grid-area: 2 / 2;
+    width: 21rem;
+    margin-left: 0.4rem;
+  }
+
+  @container (width < calc(600px + 21.5rem)) {
+    .inside > :global(.batch) {
+      grid-column: 1;
+      width: auto;
+      margin-left: 0;
+    }
+
+    .figure:has(~ :global(.batch)) {
+      visibility: hidden;
+    }
   }
 
   @container (height < 420px) or (width < 600px) {

@@ -25,7 +25,17 @@ const status: Status = {
 
 function layoutOf(each: readonly Row[], width: number, height: number): InsideLayout {
   const rows = Object.fromEntries(partNames.map((name) => [name, name === "advance" ? [] : each])) as InsideModel["rows"];
-  const model: InsideModel = { storeId: 1, seq: 1, timeMicros: 0, role: "leader", missing: null, rows, now: status, waiting: status };
+  const model: InsideModel = {
+    storeId: 1,
+    seq: 1,
+    timeMicros: 0,
+    role: "leader",
+    missing: null,
+    rows,
+    batch: null,
+    now: status,
+    waiting: status,
+  };
   return layoutInside(model, status, width, height, measure);
 }
 
