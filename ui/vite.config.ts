@@ -83,6 +83,7 @@ const longTests = [
   "src/source/simulation/reload.test.ts",
   "src/source/simulation/timeTravel.test.ts",
   "tools/claims/language.test.ts",
+  "tools/code/keyLines.test.ts",
   "tools/lessons/randomLessons.test.ts",
   "tools/lessons/tasks.test.ts",
   "tools/testing/labelsOfLogs.test.ts",

@@ -69,7 +69,7 @@ func (s *Session) act(given *sessionpb.Action) error {
 	}
 	a.AfterStep, a.AtMicros, a.ByTime, a.WasSkipped = w.Steps(), w.Now(), false, false
 	forkSeq := w.Seq()
-	operation, err := w.ActOnSameMessage(a)
+	operation, err := w.TryAction(a)
 	if err != nil {
 		return err
 	}

@@ -313,3 +313,23 @@ func TestStepToTime(t *testing.T) {
 		t.Errorf("the reply is %v", reply)
 	}
 }
+
+func TestARefusedActionDoesNotMoveAReplacementThatIsDue(t *testing.T) {
+	// eventsOf returns the events of a run in which, every millisecond, the user tries something impossible.
+	eventsOf := func(tries bool) []*sessionpb.Event {
+		v := newViewer(t)
+		v.elect()
+		v.must(act(&sessionpb.Action{Action: &sessionpb.Action_AddStore{AddStore: &sessionpb.AddStore{}}}))
+		v.must(act(&sessionpb.Action{Action: &sessionpb.Action_ReplaceStore{ReplaceStore: &sessionpb.ReplaceStore{StoreId: 2, WithStoreId: 6}}}))
+		for micros, end := v.status.GetNowMicros(), v.status.GetNowMicros()+3_000_000; micros < end; micros += 1_000 {
+			v.must(&sessionpb.Command{Command: &sessionpb.Command_Step{Step: &sessionpb.Step{Unit: sessionpb.StepUnit_STEP_UNIT_TIME, NowMicros: micros}}})
+			if tries && v.try(crash(7)).GetFailure() == "" {
+				t.Fatal("S7 has crashed")
+			}
+		}
+		return v.events
+	}
+	if !slices.EqualFunc(eventsOf(true), eventsOf(false), func(a, b *sessionpb.Event) bool { return proto.Equal(a, b) }) {
+		t.Error("the refused actions have changed the run, but no replay will have them")
+	}
+}

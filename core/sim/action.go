@@ -86,7 +86,8 @@ func ValidateAction(a *sessionpb.Action) error {
 	return errors.New("this version does not support the action")
 }
 
-// Act applies an action at the current time; the action's position is ignored. If it returns an error, nothing has changed.
+// Act applies an action at the current time; the action's position is ignored. If it returns an error, the action has changed
+// nothing, but a balance or a retry that was due has still taken its next step.
 // The caller must not modify the action afterwards, because events share parts of it. operationID is set for proposals. A
 // proposal for store 0 goes to the leader; see route.
 func (w *World) Act(action *sessionpb.Action) (operationID uint64, err error) {
@@ -101,6 +102,13 @@ func (w *World) Act(action *sessionpb.Action) (operationID uint64, err error) {
 
 // apply carries out a valid action without keeping it. An action that consists of others applies them, so that a replay has each only once.
 func (w *World) apply(action *sessionpb.Action) (operationID uint64, err error) {
+	operationID, err = w.perform(action)
+	w.finishTurn()
+	return operationID, err
+}
+
+// perform changes nothing if it refuses the action.
+func (w *World) perform(action *sessionpb.Action) (operationID uint64, err error) {
 	switch a := action.GetAction().(type) {
 	case *sessionpb.Action_Propose:
 		operationID, err = w.propose(a.Propose)
@@ -160,10 +168,6 @@ func (w *World) apply(action *sessionpb.Action) (operationID uint64, err error) 
 	if err == nil {
 		w.reportViolatedAssumptions(action)
 	}
-	w.continueReplacement()
-	w.continueBalance()
-	w.sendWaitingCommands()
-	w.publish()
 	return operationID, err
 }
 

@@ -98,14 +98,32 @@ func (w *World) contentOf(f *inFlightMessage) *sessionpb.MessageIdentity {
 // with the identity of a message gets the number that this message has here. An action with only a
 // number gets the identity.
 func (w *World) ActOnSameMessage(a *sessionpb.Action) (operationID uint64, err error) {
+	return w.onSameMessage(a, w.Act)
+}
+
+// TryAction is ActOnSameMessage for an action that is saved only if the world accepts it. No replay will have a refused one, so that
+// leaves the world exactly as it was.
+func (w *World) TryAction(a *sessionpb.Action) (operationID uint64, err error) {
+	return w.onSameMessage(a, func(a *sessionpb.Action) (operationID uint64, err error) {
+		if err = ValidateAction(a); err == nil {
+			operationID, err = w.perform(a)
+		}
+		if err == nil {
+			w.finishTurn()
+		}
+		return operationID, err
+	})
+}
+
+func (w *World) onSameMessage(a *sessionpb.Action, act func(*sessionpb.Action) (uint64, error)) (operationID uint64, err error) {
 	id := MessageIDOf(a)
 	if id == nil || a.Message == nil {
 		a.Message = w.IdentifyMessage(a)
-		return w.Act(a)
+		return act(a)
 	}
 	// No message has the number 0. So if its message is not found, every replay skips the action.
 	*id = w.findMessage(a.Message)
-	if _, err = w.Act(a); *id == 0 {
+	if _, err = act(a); *id == 0 {
 		err = errMessageNotFound
 	}
 	return 0, err

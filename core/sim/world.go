@@ -287,11 +287,16 @@ func (w *World) Step() bool {
 	case eventQueuedCommand:
 		w.machines[w.last.store].deliverNextCommand()
 	}
+	w.finishTurn()
+	return true
+}
+
+// finishTurn follows each step and each action.
+func (w *World) finishTurn() {
 	w.continueReplacement()
 	w.continueBalance()
 	w.sendWaitingCommands()
 	w.publish()
-	return true
 }
 
 // Busy reports whether a message is moving or a disk is writing.

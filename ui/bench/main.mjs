@@ -3,7 +3,7 @@
  *  playback on a slow processor, --jumps for going to any instant of a long run, --first for a first visit on a slow network,
  *  --long for a long session, --present for Present, --map for the map of a live cluster, --given for given logs, --find for the search,
  *  --rules for the panel of rules, --step for Step, --work for saving and Your runs, --grade for grading homework,
- *  --page for the rest.
+ *  --code for the tab Code, --page for the rest.
  *  If RAFTPLAY_BEFORE names the program of another commit, --turns compares playback and the first click with it, and --rules playback
  *  and simulation. */
 import { chromium } from "@playwright/test";
@@ -11,6 +11,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { commonArgs, executablePath } from "../chromium.js";
 import { addressedLesson, firstMinute, firstMinuteInChinese, firstVisit, visitBytesMax } from "./firstVisit.mjs";
+import { measureCode } from "./code.mjs";
 import { measureFind } from "./find.mjs";
 import { measureGivenLogs } from "./givenLogs.mjs";
 import { measureGrading } from "./grading.mjs";
@@ -175,6 +176,7 @@ try {
   if (wants("given")) await measureGivenLogs(browser, url, rounds);
   if (wants("find")) await measureFind(browser, url);
   if (wants("rules")) await measureRulesInTurns(browser, url, process.env.RAFTPLAY_BEFORE);
+  if (wants("code")) await measureCode(browser, url, 5);
   if (wants("map")) await measureMap(browser, port + 1);
   if (wants("work")) await measureWork(browser, url, rounds);
   if (wants("grade")) await measureGrading(browser, url);

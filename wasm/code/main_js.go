@@ -46,7 +46,7 @@ func encodeStep(step tracer.Step) map[string]any {
 		words = binary.LittleEndian.AppendUint32(words, word)
 	}
 	return map[string]any{
-		"words": js.Global().Get("Uint32Array").New(jsbytes.ToJS(words).Get("buffer")),
+		"words": jsbytes.ToJS(words),
 		"isCut": step.IsCut,
 		"made":  encodeList(step.Made, func(position int) any { return position }),
 		"turns": encodeList(step.Turns, func(turn tracer.Turn) any {

@@ -62,7 +62,7 @@ func TestProbesChangeNoHashOfTheSwarm(t *testing.T) {
 	for i, hash := range got {
 		seed := uint64(i + 1)
 		// This program has no probes.
-		if want, err := tracer.Hash((&swarm.Options{Unsafe: true}).Plan(seed)); err != nil || hash != want {
+		if want, err := tracer.Hash((&swarm.Options{}).Plan(seed)); err != nil || hash != want {
 			t.Errorf("seed %d: with probes, the hash is %s; without them, %s (error %v)", seed, hash, want, err)
 		}
 	}

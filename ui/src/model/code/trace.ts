@@ -57,7 +57,7 @@ export interface Spot {
 const inputName =
   /^(Store\.(Step|Tick|Propose|Ready|Advance|Respond|Campaign|SetElectionTimeout|Report\w+)|Open|(ChangedRules|Outbox)\.[A-Z]\w*)$/;
 /** Raft's trace functions are empty in this build. */
-const viewersName = /^(peerObservation\.|discardLogger\.|snapshotSender\.report$|machine\.(state|peerState)$|trace[A-Z])/;
+const viewersName = /^(peerObservation\.|discardLogger\.|snapshotSender\.report$|machine\.(state|peerState)$|newMachine\.func$|trace[A-Z])/;
 
 export class Trace {
   readonly step: number;

@@ -25,7 +25,7 @@ interface Functions {
   load(run: Uint8Array): void;
   nextStep(): number;
   skipTo(step: number): void;
-  trace(step: number): MeasuredStep;
+  trace(step: number): Omit<MeasuredStep, "words"> & { readonly words: Uint8Array };
   find(search: Search): SearchResult;
   hash(run: Uint8Array): string;
 }
@@ -65,7 +65,8 @@ export class Tracer {
 
   async trace(step: number): Promise<MeasuredStep> {
     await this.#approach(step);
-    return this.#program.trace(step);
+    const measured = this.#program.trace(step);
+    return { ...measured, words: new Uint32Array(measured.words.buffer) };
   }
 
   async find(search: Search): Promise<SearchResult> {

@@ -12,6 +12,7 @@ import { eventList } from "./eventList.svelte";
 import { intervention } from "./intervention.svelte";
 import { notices } from "./notices.svelte";
 import { onScreen, writableScreen } from "./onScreen.svelte";
+import { panels, type CodeWish } from "./panels.svelte";
 import { speeds, speedToProto } from "./playbackSpeeds";
 import { preferences } from "./preferences.svelte";
 import { stepping } from "./stepping.svelte";
@@ -80,6 +81,13 @@ class Playback {
     if (onScreen.playing) await current.send(pause);
     // One click can take several steps. Its caller began to wait first, so it has sent the next step by the time this continues.
     while (moving) await moving;
+  }
+
+  /** The tab Code follows a simulation, so that has to stand still for it to show anything else. */
+  async showCode(wish: CodeWish): Promise<void> {
+    const { signal } = onScreen;
+    if (onScreen.isSimulated) await this.paused();
+    if (!signal.aborted) panels.showCode(wish);
   }
 
   /** Pauses if the run is playing. The returned function continues it, unless another run has begun since. */

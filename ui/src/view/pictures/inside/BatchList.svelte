@@ -1,7 +1,7 @@
 <!-- The batch that the disk is writing, or the last one that it wrote. It is not modal, so the user can step while it is open. -->
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
-  import { t, tn } from "../../../i18n";
+  import { t, tc, tn } from "../../../i18n";
   import { batchLines } from "../../../model/inside/batchLines";
   import type { InsideModel } from "../../../model/inside/insideModel";
   import { formatSeconds, formatSize, joinFacts } from "../../../model/words/format";
@@ -11,9 +11,10 @@
     model: InsideModel;
     peerStores: ReadonlyMap<number, number>;
     onclose: () => void;
+    oncode?: () => void;
   }
 
-  const { model, peerStores, onclose }: Props = $props();
+  const { model, peerStores, onclose, oncode }: Props = $props();
   const { batch, missing, role } = $derived(model);
   const lines = $derived(batch ? batchLines(batch.contents, peerStores) : []);
   const count = $derived(lines.reduce((sum, line) => sum + 1 + line.more, 0));
@@ -34,7 +35,10 @@
 <!-- svelte-ignore a11y_no_noninteractive_tabindex (the keyboard must be able to scroll it) -->
 <section class="batch" aria-label={t("Write batch")} tabindex="0" {@attach takeFocus}>
   <div class="head">
-    <h2>{t("Write batch")}</h2>
+    <h2>
+      {t("Write batch")}
+      {#if oncode}<button class="as-link" type="button" onclick={oncode}>{tc("source code", "Code")}</button>{/if}
+    </h2>
     <button class="btn icon" type="button" aria-label={t("Close")} onclick={onclose}><X aria-hidden="true" /></button>
   </div>
   <p class="muted">{summary}</p>

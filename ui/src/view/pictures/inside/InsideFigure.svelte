@@ -27,7 +27,7 @@
     explainedBy?: (part: PartName) => string;
     /** The disk opens and closes the list of its batch. */
     isBatchOpen?: boolean;
-    ontogglebatch?: () => void;
+    onpress?: (part: PartName) => void;
   }
 
   const {
@@ -41,7 +41,7 @@
     onpoint,
     explainedBy,
     isBatchOpen,
-    ontogglebatch,
+    onpress,
   }: Props = $props();
   const id = $props.id();
   const hatch = `${id}-hatch`;
@@ -76,16 +76,32 @@
 
   function asButton(part: PartName): object {
     if (!onpoint) return { role: "img" };
-    const [show, hide] = [() => onpoint(part), () => onpoint(null)];
-    const handlers = { onmouseenter: show, onfocus: show, onclick: show, onmouseleave: hide, onblur: hide };
-    const button = { role: "button", tabindex: 0, "aria-describedby": explainedBy?.(part), ...handlers };
-    return part === "disk" ? { ...button, "aria-expanded": isBatchOpen, onclick: ontogglebatch, onkeydown: pressDisk } : button;
+    const [show, hide] = [() => point(part), () => point(null)];
+    return {
+      role: "button",
+      tabindex: 0,
+      "aria-describedby": explainedBy?.(part),
+      "aria-expanded": part === "disk" ? isBatchOpen : undefined,
+      onmouseenter: show,
+      onfocus: show,
+      onmouseleave: hide,
+      onblur: hide,
+      // A finger cannot point, so its first tap only explains a part.
+      onpointerdown: () => (isFirstTap = pointed !== part && part !== "disk"),
+      onclick: () => (isFirstTap ? show() : onpress?.(part)),
+      onkeydown(event: KeyboardEvent) {
+        if (event.key !== "Enter" && event.key !== " ") return;
+        event.preventDefault();
+        onpress?.(part);
+      },
+    };
   }
 
-  function pressDisk(event: KeyboardEvent): void {
-    if (event.key !== "Enter" && event.key !== " ") return;
-    event.preventDefault();
-    ontogglebatch?.();
+  let pointed: PartName | null = null;
+  let isFirstTap = false;
+
+  function point(part: PartName | null): void {
+    onpoint?.((pointed = part));
   }
 </script>
 
@@ -200,10 +216,6 @@
 
   .part[tabindex] {
     outline: none;
-    cursor: help;
-  }
-
-  .part[aria-expanded] {
     cursor: pointer;
   }
 

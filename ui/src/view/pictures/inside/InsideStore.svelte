@@ -33,6 +33,8 @@
     presenting?: boolean;
     /** The parts that a lesson's step is about. */
     pointsAt?: readonly Part[];
+    /** Shows the source of a part. */
+    oncode?: (part: PartName) => void;
     takesFocus?: boolean;
     hovered: Selection;
     onhover: (selection: Selection) => void;
@@ -49,6 +51,7 @@
     reducedMotion,
     presenting,
     pointsAt = [],
+    oncode,
     takesFocus,
     hovered,
     onhover,
@@ -195,7 +198,7 @@
         onpoint={presenting ? undefined : (part) => (pointed = part)}
         explainedBy={idOf}
         {isBatchOpen}
-        ontogglebatch={toggleBatch}
+        onpress={(part) => (part === "disk" ? toggleBatch() : oncode?.(part))}
       />
     {:else if !model && cluster.seq > 0}
       <p class="muted">{t("{store} does not exist at this instant. Choose another store.", { store: storeName(storeId) })}</p>
@@ -203,11 +206,13 @@
   </div>
   {#if !presenting && model && layout}
     <LazyComponent wanted={isBatchOpen} load={() => import("./BatchList.svelte")}>
-      {#snippet children(BatchList)}<BatchList {model} peerStores={cluster.peerStores} onclose={toggleBatch} />{/snippet}
+      {#snippet children(BatchList)}<BatchList {model} peerStores={cluster.peerStores} onclose={toggleBatch} oncode={oncode && (() => oncode("disk"))} />{/snippet}
     </LazyComponent>
     <p class={["hint muted", { optional: !limitation }]}>
       {limitation ||
-        t("Point at a part or tap it to learn what it does, and its names here and in TiKV. Click the disk to list its batch.")}
+        (oncode
+          ? t("Point at a part to learn what it does, and click it to see its code. The disk lists its batch.")
+          : t("Point at a part or tap it to learn what it does, and its names here and in TiKV. Click the disk to list its batch."))}
     </p>
     <PartExplanation {model} part={isBatchOpen ? null : pointed} isAbove={(explained?.label.y ?? 0) > layout.height / 2} {idOf} />
   {/if}

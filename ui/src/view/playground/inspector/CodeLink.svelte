@@ -3,7 +3,6 @@
   import { t, tc } from "../../../i18n";
   import type { RuleId } from "../../../model/decisions/ruleId";
   import { formatCount } from "../../../model/words/format";
-  import { onScreen } from "../../session/onScreen.svelte";
   import { panels } from "../../session/panels.svelte";
   import { playback } from "../../session/playback";
 
@@ -14,18 +13,10 @@
   }
 
   const { seq, rule, class: look = "quiet" }: Props = $props();
-
-  async function show(): Promise<void> {
-    const wish = { kind: "event", seq, rule } as const;
-    const { signal } = onScreen;
-    // The tab follows the run, so it would leave the event at once.
-    if (onScreen.isSimulated) await playback.paused();
-    if (!signal.aborted) panels.showCode(wish);
-  }
 </script>
 
 {#if panels.tabs.includes("code")}
-  <button class={look} type="button" title={t("Show the lines behind event {number}", { number: formatCount(seq) })} onclick={() => void show()}>
+  <button class={look} type="button" title={t("Show the lines behind event {number}", { number: formatCount(seq) })} onclick={() => void playback.showCode({ kind: "event", seq, rule })}>
     {tc("source code", "Code")}
   </button>
 {/if}

@@ -1,10 +1,13 @@
 <!-- The store that the user has opened, in the place of the stage. -->
 <script lang="ts">
   import { untrack } from "svelte";
+  import { partDescriptions, type PartName } from "../../../model/inside/parts";
   import InsideStore from "../../pictures/inside/InsideStore.svelte";
   import { dialogs } from "../../session/dialogs.svelte";
   import { contributions } from "../../session/contributions.svelte";
   import { onScreen } from "../../session/onScreen.svelte";
+  import { panels } from "../../session/panels.svelte";
+  import { playback } from "../../session/playback";
   import { preferences } from "../../session/preferences.svelte";
   import { sharedSelection } from "../../session/sharedSelection.svelte";
   import { insideAt } from "./insideAt";
@@ -22,6 +25,11 @@
   });
   // A partition is drawn on the stage.
   $effect(() => void (dialogs.partition && (sharedSelection.opened = 0)));
+
+  function showCode(part: PartName): void {
+    const wish = { kind: "functions", names: partDescriptions[part].here, storeId: sharedSelection.opened } as const;
+    void playback.showCode(wish);
+  }
 </script>
 
 <InsideStore
@@ -36,5 +44,6 @@
   takesFocus={!contributions.activity.guided}
   hovered={sharedSelection.hovered}
   onhover={(selection) => sharedSelection.hover(selection)}
+  oncode={panels.tabs.includes("code") ? showCode : undefined}
   onopen={(storeId) => (sharedSelection.opened = storeId)}
 />

@@ -32,7 +32,7 @@ func main() {
 	seeds, err := strconv.ParseUint(os.Args[2], 10, 64)
 	must(err)
 	for seed := uint64(1); seed <= seeds; seed++ {
-		run := (&swarm.Options{Unsafe: true}).Plan(seed)
+		run := (&swarm.Options{}).Plan(seed)
 		if os.Args[1] == "hash" {
 			hash, err := tracer.Hash(run)
 			must(err)
