@@ -13,7 +13,7 @@ test.describe("the first visit", () => {
     await page.goto("./");
     await playIntroduction(page);
     await page.getByRole("button", { name: "Why does that work?" }).click();
-    await expect(card(page)).toContainText("Lesson 2 of 41");
+    await expect(card(page)).toContainText("Lesson 2 of 45");
     // The page knows its visitor now.
     await page.goto("./");
     await expect(page.getByRole("button", { name: "Pause" })).toBeVisible();
@@ -57,7 +57,7 @@ test("a lesson is played with the mouse, and stays finished", { tag: "@main" }, 
   await page.goto("./");
   await page.getByRole("button", { name: "Learn", exact: true }).click();
   await page.getByRole("list", { name: "Lessons" }).getByRole("button", { name: /^2 When is a write really done/ }).click();
-  await expect(card(page)).toContainText("Lesson 2 of 41");
+  await expect(card(page)).toContainText("Lesson 2 of 45");
   const solveTask = async (): Promise<void> => {
     if (!(await card(page).getByRole("region", { name: "Task" }).isVisible())) return;
     for (const name of ["partition S3 S4", "put a 1"]) await card(page).getByRole("button", { name, exact: true }).click();
@@ -72,7 +72,7 @@ test("a lesson is played with the mouse, and stays finished", { tag: "@main" }, 
 
 test("a lesson is played with the keys of a presenter's remote", async ({ page }) => {
   await page.goto("./#learn/03-network-splits");
-  await expect(card(page)).toContainText("Lesson 3 of 41");
+  await expect(card(page)).toContainText("Lesson 3 of 45");
   await finish(page, (button) => button.press("PageDown"));
   const steps = await page.getByRole("list", { name: /^Step \d+ of/ }).getByRole("listitem").count();
   await page.keyboard.press("PageUp");
@@ -84,7 +84,7 @@ test.describe("on a phone", () => {
 
   test("the stage, the sentence and the way on are on one screen", async ({ page }) => {
     await page.goto("./#learn/01-leader-crashes");
-    await expect(card(page)).toContainText("Lesson 1 of 41");
+    await expect(card(page)).toContainText("Lesson 1 of 45");
     await finish(
       page,
       (button) => button.tap(),
@@ -218,7 +218,7 @@ test("a teacher's file looks as on GitHub, and is checked", async ({ page }) => 
   await expect(card(page).getByRole("status")).toContainText("without a mistake");
   await expect(card(page)).toContainText("A dot <b>");
   await card(page).getByRole("link", { name: "the tie" }).click();
-  await expect(card(page)).toContainText("Lesson 5 of 41");
+  await expect(card(page)).toContainText("Lesson 5 of 45");
   await expect.poll(() => page.workers().length).toBe(1);
 });
 
