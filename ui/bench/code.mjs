@@ -49,7 +49,10 @@ export async function measureCode(browser, url, rounds) {
 
   const page = await playLongRun(browser, url);
   printRow("Code first opens after 100,000 events (ms)", (await openTab(page)).toFixed(0));
-  for (const [key, name] of [["ArrowLeft", "back"], ["ArrowRight", "forward"]]) {
+  for (const [key, name] of [
+    ["ArrowLeft", "back"],
+    ["ArrowRight", "forward"],
+  ]) {
     const millis = (await press(page, key, 300)).sort((a, b) => a - b);
     printRow(`Code follows a step ${name} there, median (ms)`, median(millis).toFixed(0), "100", median(millis) <= 100);
     printRow("the same, p95 (ms)", millis[285].toFixed(0), "100", millis[285] <= 100);

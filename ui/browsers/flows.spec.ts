@@ -317,3 +317,16 @@ test("homework is set, handed in, and graded from a zip file in a mail", async (
   await tab.click("button", /^Task 2: /);
   await tab.shows(/Zoë[^]*crash S5/);
 });
+
+test("Code marks the lines of a step, from the server and from the static site", async ({ served, staticHost, tab }) => {
+  for (const url of [served, `${staticHost}course/`]) {
+    await tab.open(`${url}#learn/33-code-election/2`);
+    await tab.shows(/S\d (ran|runs) \w+/);
+    // The mark has a colour only if the content security policy has let the viewer's styles through.
+    const shadowOfMark = (): string => {
+      const line = document.querySelector(".code .source")?.shadowRoot?.querySelector(".ran");
+      return line ? getComputedStyle(line).boxShadow : "";
+    };
+    await expect.poll(() => tab.evaluate(shadowOfMark)).toContain("inset");
+  }
+});

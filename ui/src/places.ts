@@ -36,7 +36,9 @@ const findPlace: FindPlace = async (route, signal) => {
     }
     case "code": {
       const place = await findPlayground(router.playground);
-      return typeof place === "function" ? place : { ...place, arrived: () => panels.showCode({ kind: "address", address: route.address }) };
+      return typeof place === "function"
+        ? place
+        : { ...place, arrived: () => panels.showCode({ kind: "address", address: route.address }) };
     }
     case "class": {
       const activity = (await import("./view/learning/classroom/classPlace")).classPlace.activity?.();

@@ -19,6 +19,18 @@ async function openTools(playground: Playground): Promise<void> {
   await playground.badge("Live · operator").click();
 }
 
+test("Code says that nothing can be measured, marks no line, and loads no instrumented build", async ({ playground, page }) => {
+  const loaded: string[] = [];
+  page.on("request", (request) => /\/code-.*\.wasm/.test(request.url()) && loaded.push(request.url()));
+  await attach(playground);
+  await playground.tab("Code");
+  await expect(page.getByRole("region", { name: "Source code" })).toContainText("Lines can be measured only in a simulation.");
+  await expect(page.locator(".cm-line.current")).toBeVisible();
+  await expect(page.locator(".cm-line.ran, .cm-line.ran-elsewhere")).toHaveCount(0);
+  await expect(playground.button("Run until this line")).toHaveCount(0);
+  expect(loaded).toEqual([]);
+});
+
 test("the key table pages, finds a key, deletes it and restores it", async ({ playground }) => {
   const { page } = playground;
   await attach(playground);

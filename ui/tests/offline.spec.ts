@@ -63,6 +63,24 @@ test("after a first visit, simulation, lessons, dialogs and exports work without
   await expect(page.getByRole("region", { name: "Lesson" }).getByRole("list", { name: /^Step 1 of/ })).toBeVisible();
 });
 
+test("the files of Code are stored only once it has been opened, and then it works without a server", async ({ playground, page }) => {
+  const storedFiles = () =>
+    page.evaluate(async () => {
+      const requests = await (await caches.open((await caches.keys())[0])).keys();
+      return requests.flatMap(({ url }) => /\/(code|sources|CodeTab|tracerWorker)-.*\.(wasm|json|js|css)$/.exec(url)?.slice(1).join(".") ?? []).sort();
+    });
+  await visit(playground);
+  expect(await storedFiles()).toEqual([]);
+  await playground.tab("Code");
+  await expect.poll(storedFiles).toEqual(["CodeTab.css", "CodeTab.js", "code.wasm", "sources.json", "tracerWorker.js"]);
+  await stopServer();
+  await page.reload();
+  await playground.store(/^S5, down/).waitFor();
+  await playground.tab("Code");
+  await playground.button("Tick").click();
+  await expect(page.locator(".cm-line.ran").first()).toBeVisible();
+});
+
 test("after an upgrade, a reload shows the new page, and an old tab works until it is closed", async ({ playground, page, context }, { outputDir }) => {
   await visit(playground);
   await stopServer();

@@ -34,6 +34,21 @@ test("the docs' animation of a leader's crash", picture, async ({ playground, pa
   await (await animation).saveAs("../docs/leader-crash.gif");
 });
 
+test("the docs' picture of the code", picture, async ({ playground, page }) => {
+  await playground.open();
+  await playground.elect();
+  for (const line of ["crash S5", "put city Kyoto"]) await playground.order(line);
+  await playground.until("city = Kyoto on three stores");
+  for (const line of ["crash S1", "restart S5"]) await playground.order(line);
+  await playground.until("1 s pass");
+  await playground.order("timeout S5");
+  await playground.tab("Code");
+  await playground.button("Step").click();
+  await expect(page.getByRole("button", { name: "Compares the logs" })).toHaveAttribute("aria-current", "true");
+  await page.getByRole("tab", { name: "Code" }).focus();
+  await save(page, "code");
+});
+
 test("the docs' picture of the inside of a store", picture, async ({ playground, page }) => {
   await playground.open();
   const leader = await playground.elect();

@@ -91,6 +91,14 @@ test("checks all of the teacher's lessons, and opens a lesson from a link", asyn
   await expect(page.getByRole("button", { name: /^S1 on the stage.*leader/ })).toBeVisible();
 });
 
+test("marks the lines behind an event", async ({ playground, page, host }) => {
+  await page.goto(`${host.url}#code/raftLog.isUpToDate`);
+  await expect(page.locator(".cm-line.current")).toContainText("func (l *raftLog) isUpToDate(");
+  await playground.pause();
+  await playground.button("Tick").click();
+  await expect(page.locator(".cm-line.ran").first()).toBeVisible();
+});
+
 test.describe(() => {
   test.use({ serviceWorkers: "allow", preloads: true });
 

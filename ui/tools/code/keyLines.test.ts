@@ -147,7 +147,11 @@ test("only what happens outside of a store has opened at no line", () => {
 });
 
 test("each key line has run", () => {
-  expect(Object.values(keyLines).filter((key) => !ran.has(key)).map(nameOf)).toEqual([]);
+  expect(
+    Object.values(keyLines)
+      .filter((key) => !ran.has(key))
+      .map(nameOf),
+  ).toEqual([]);
 });
 
 test("the functions that the inside of a store names are in the source", () => {

@@ -34,7 +34,9 @@ function read({ spot }: Opening): { line: string; ran: string } {
 
 /** S5 has missed a write, and asks for votes when the leader is gone. */
 async function campaignWithShortLog(bugs: Bug[]): Promise<Opening> {
-  await typed.elect((config) => Object.assign(config, { bugs, raft: { ...config.raft, preVote: false, checkQuorum: false } }));
+  await typed.elect((config) =>
+    Object.assign(config, { bugs, raft: { ...config.raft, preVote: false, checkQuorum: false, leaseReads: false } }),
+  );
   for (const line of ["crash S5", "put a 1", "crash S1", "restart S5", "timeout S5"]) {
     await typed.type(line);
     await typed.pass(100_000);
@@ -74,7 +76,10 @@ test("with a changed rule, the same request opens at that rule, and raft grants 
   expect(read({ ...opening, spot }).ran).toContain("r.Vote = m.GetFrom()");
 });
 
-test.each([[[Bug.SEND_BEFORE_SYNC], true], [[], false]])("with the bugs %j, the line of a planted one is offered: %s", async (bugs, isOffered) => {
+test.each([
+  [[Bug.SEND_BEFORE_SYNC], true],
+  [[], false],
+])("with the bugs %j, the line of a planted one is offered: %s", async (bugs, isOffered) => {
   await typed.elect((config) => (config.bugs = bugs));
   const opening = await openLast(({ kind, storeId }) => kind === "writeStarted" && storeId === 2);
   const offered = offeredLines(opening).filter(({ label }) => label() === "Planted bug or changed rule");
@@ -83,22 +88,35 @@ test.each([[[Bug.SEND_BEFORE_SYNC], true], [[], false]])("with the bugs %j, the 
 
 test("a step is the same from a snapshot, after another branch, and from the start", async () => {
   await typed.elect();
-  await typed.pass(15_000_000);
+  await typed.pass(25_000_000);
   const quiet = await exportRun(typed.core);
   await typed.type("crash S1");
-  await typed.pass(15_000_000);
+  await typed.pass(25_000_000);
   const crashed = await exportRun(typed.core);
   const [fork, end] = [Number(quiet.steps), Number(crashed.steps)];
   expect(fork).toBeGreaterThan(1_500);
   const reference = await startTracer();
   let before;
-  for (const [run, step] of [[crashed, end], [crashed, end - 1], [quiet, end - 1], [quiet, fork], [crashed, fork], [crashed, 700], [crashed, fork + 600]] as const) {
+  for (const [run, step] of [
+    [crashed, end],
+    [crashed, end - 1],
+    [quiet, end - 1],
+    [quiet, fork],
+    [crashed, fork],
+    [crashed, 700],
+    [crashed, fork + 600],
+  ] as const) {
     const traces = tracesOf(tracer, run, before);
     before = run;
     const fresh = tracesOf(reference, run);
     await fresh.of(0);
     const [got, want] = [await traces.of(step), await fresh.of(step)];
-    const worked = ({ calls }: typeof got): unknown[] => calls.filter((c) => c.input && !c.isForViewers).map((c) => [c.storeId, c.name, c.statements]);
+    // Raft ranges over maps, so the order varies.
+    const worked = ({ calls }: typeof got): unknown[] =>
+      calls
+        .filter((c) => c.input && !c.isForViewers)
+        .map((c) => [c.storeId, c.name, c.statements.toSorted()])
+        .sort();
     expect(worked(got), `step ${step}`).toEqual(worked(want));
     expect(got.measured.turns.map(({ micros }) => micros)).toEqual(want.measured.turns.map(({ micros }) => micros));
   }

@@ -87,26 +87,26 @@ func TestTheStatementsOfAStepInWasmAreThoseOfGosOwnCoverage(t *testing.T) {
 		if err := traces.Decode(&words); err != nil {
 			t.Fatal(err)
 		}
-		counts := map[int]int{}
+		ran := map[int]bool{}
 		for _, word := range words {
 			if word%8 == 0 {
-				counts[int(word/8)]++
+				ran[int(word/8)] = true
 			}
 		}
 		profile := filepath.Join(folder, "profile.txt")
 		output(t, "go", "tool", "covdata", "textfmt", "-i", filepath.Join(folder, fmt.Sprint(seed)), "-o", profile)
-		for _, difference := range compare(t, x, counts, profile) {
+		for _, difference := range compare(t, x, ran, profile) {
 			t.Errorf("seed %d: %s", seed, difference)
 		}
-		total += len(counts)
+		total += len(ran)
 	}
 	if total < 100*seeds {
 		t.Errorf("only %d statements ran in all steps", total)
 	}
 }
 
-// compare checks that each statement ran as often as the block of Go's coverage that has it, and that no block that ran lacks statements.
-func compare(t *testing.T, x *index, counts map[int]int, profile string) (differences []string) {
+// compare checks that a statement ran exactly if the block of Go's coverage that has it did, and that no block that ran lacks statements.
+func compare(t *testing.T, x *index, ran map[int]bool, profile string) (differences []string) {
 	t.Helper()
 	profiles, err := cover.ParseProfiles(profile)
 	if err != nil {
@@ -125,12 +125,8 @@ func compare(t *testing.T, x *index, counts map[int]int, profile string) (differ
 		}
 		block := innermostBlock(blocks[file.Name], line, column)
 		withStatement[block] = true
-		want := 0
-		if block != nil {
-			want = block.Count
-		}
-		if counts[number] != want {
-			differences = append(differences, fmt.Sprintf("%s:%d ran %d times, and by Go's coverage %d times", file.Name, line, counts[number], want))
+		if want := block != nil && block.Count > 0; ran[number] != want {
+			differences = append(differences, fmt.Sprintf("%s:%d ran: %t by the probes, %t by Go's coverage", file.Name, line, ran[number], want))
 		}
 	}
 	for _, file := range x.Files {

@@ -75,7 +75,7 @@ func rewrite(s *source, x *index, unusedHooks map[string]bool) []byte {
 	return r.apply()
 }
 
-// functionName returns a name such as Store.Step or stepLeader.
+// functionName returns a name such as Store.Step or newStore.
 func functionName(f *ast.FuncDecl) string {
 	if f.Recv == nil {
 		return f.Name.Name

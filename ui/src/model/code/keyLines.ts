@@ -42,10 +42,14 @@ const offered = {
   acknowledgement: { in: "stepLeader", calls: "Progress.MaybeUpdate", label: () => t("Takes an acknowledgement") },
   backOff: { calls: "Progress.MaybeDecrTo", label: () => t("Goes back in the follower's log") },
   // A joint configuration asks both of its halves, of which one is usually empty.
-  quorum: { in: "MajorityConfig.CommittedIndex", calls: "matchAckIndexer.AckedIndex", at: "end", label: () => t("What does a majority have?") },
+  quorum: {
+    in: "MajorityConfig.CommittedIndex",
+    calls: "matchAckIndexer.AckedIndex",
+    at: "end",
+    label: () => t("What does a majority have?"),
+  },
   ownTerm: { in: "raftLog.maybeCommit", label: () => t("Commits only in its own term") },
   // The loop.
-  batch: { in: "peer.appendRaftReady", calls: "peer.writeRaftState", at: "end", label: () => t("Fills the batch") },
   write: { in: "machine.writeDone", label: () => t("The disk has written") },
   sync: { in: "machine.syncDone", label: () => t("The disk has synced") },
   apply: { in: "peer.apply", calls: "peer.applyCommand", label: () => t("Applies a command") },
@@ -77,12 +81,14 @@ export const keyLines = {
   tick: { in: "Store.Tick" },
   hup: { in: "raft.hup" },
   raftStep: { in: "raft.Step" },
+  followerStep: { in: "stepFollower" },
   leaderStep: { in: "stepLeader" },
   followerCommit: { calls: "raftLog.commitTo", label: () => t("Learns the commit index") },
   restore: { in: "raft.restore", calls: "raftLog.restore" },
   admit: { in: "Store.admit" },
   storeMessage: { in: "Store.stepStoreMessage" },
   emptyEntry: { in: "peer.apply", at: "start" },
+  batch: { in: "peer.appendRaftReady", calls: "peer.writeRaftState", at: "end", label: () => t("Fills the batch") },
   ready: { in: "Store.Ready" },
   refusedWrite: { in: "peer.proposeWrite" },
   command: { in: "Store.propose" },
@@ -162,7 +168,7 @@ function namesFor({ kind, message, event: { body } }: LoggedEvent): readonly Nam
   const { role, roleBefore } = body.value;
   const own = ofRoles[role] ?? "follower";
   if (own !== "follower" || role !== roleBefore) return [own, "follow"];
-  return ["changedLogComparison", "logComparison", "follower", "follow"];
+  return ["changedLogComparison", "logComparison", "follower", "followerStep", "follow"];
 }
 
 export const keyLinesFor = (event: LoggedEvent): readonly KeyLine[] => namesFor(event).map((name) => keyLines[name]);
@@ -202,6 +208,6 @@ export function spotsOf(key: KeyLine, calls: readonly Call[]): Spot[] {
     const site = call.children.find(({ name }) => name === key.calls)?.site;
     if (key.calls && !site) return [];
     if (key.at === "start") return [{ call }];
-    return [site && key.at !== "end" ? site : { call, statement: call.statements.at(-1) }];
+    return [site && key.at !== "end" ? site : { call, statement: call.statements.at(-1), position: call.end }];
   });
 }

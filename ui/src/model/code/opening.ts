@@ -1,7 +1,7 @@
 /** Where the tab Code opens for an event, a function or a line. */
 import { t } from "../../i18n";
 import { eventAt, type EventLog } from "../eventLog/eventLog";
-import type { LoggedEvent } from "../eventLog/loggedEvent";
+import type { EventKind, LoggedEvent } from "../eventLog/loggedEvent";
 import { announcesInput, keyLinesFor, offeredKeyLines, spotsOf, type KeyLine } from "./keyLines";
 import type { Sources } from "./sources";
 import { enterWord, type Call, type Spot, type Trace } from "./trace";
@@ -24,7 +24,13 @@ export interface Traces {
   findLast(words: readonly number[], storeId: number, fromStep: number, throughStep: number): Promise<number | null>;
 }
 
-const openingAt = (trace: Trace, spot: Spot, key?: KeyLine): Opening => ({ trace, turn: spot.call.turn, storeId: spot.call.storeId, spot, key });
+const openingAt = (trace: Trace, spot: Spot, key?: KeyLine): Opening => ({
+  trace,
+  turn: spot.call.turn,
+  storeId: spot.call.storeId,
+  spot,
+  key,
+});
 
 const contains = ({ start, end }: Call, position: number): boolean => start < position && position <= end;
 
@@ -45,12 +51,21 @@ export function countAlikeBefore(eventLog: EventLog, { seq, step, kind, storeId 
   return count;
 }
 
-/** The commit that has let a store apply an entry in the same step. A caption tells both at once, and the commit is what decides. */
-export function commitBefore(eventLog: EventLog, { seq, step, kind, storeId }: LoggedEvent): LoggedEvent | undefined {
-  for (let other = eventAt(eventLog, seq - 1); kind === "applied" && other?.step === step; other = eventAt(eventLog, other.seq - 1)) {
-    if (other.kind === "committed" && other.storeId === storeId) return other;
+/** A caption may tell the effect of a decision. These are the events that decide, and whether they come before or after it in the step. */
+const decidedBy: Partial<Record<EventKind, readonly [kind: EventKind, direction: number]>> = {
+  writeStarted: ["operationStarted", -1],
+  applied: ["committed", -1],
+  // The reply that the sync lets go was made when its request arrived.
+  synced: ["messageSent", 1],
+};
+
+export function decidingEvent(eventLog: EventLog, told: LoggedEvent): LoggedEvent {
+  const [kind, direction] = decidedBy[told.kind] ?? [told.kind, 1];
+  let other = eventAt(eventLog, told.seq);
+  for (; other?.step === told.step && other.timeMicros === told.timeMicros; other = eventAt(eventLog, other.seq + direction)) {
+    if (other.kind === kind && other.storeId === told.storeId) return other;
   }
-  return undefined;
+  return told;
 }
 
 /** A message opens in the step that has made it, which is an earlier one if it had to wait for the disk. */
@@ -117,7 +132,7 @@ export async function openLatest(
   sources: Sources,
 ): Promise<Opening | null> {
   const words = keys.flatMap((key) => sources.functionsNamed(key.calls ?? key.in ?? "")).map(enterWord);
-  for (let at: number | null = step; at !== null; ) {
+  for (let at: number | null = step; at !== null;) {
     const trace = await traces.of(at);
     const isPast = ({ turn }: Call): boolean => trace.measured.turns[turn].micros <= micros;
     const calls = trace.calls.filter((call) => call.storeId > 0 && [0, call.storeId].includes(storeId) && isPast(call));
@@ -126,7 +141,8 @@ export async function openLatest(
     const throughStep: number = at - 1;
     at = null;
     for (const back of stepsBack) {
-      if (step - back <= throughStep && throughStep >= 0) at ??= await traces.findLast(words, storeId, Math.max(0, step - back), throughStep);
+      if (step - back <= throughStep && throughStep >= 0)
+        at ??= await traces.findLast(words, storeId, Math.max(0, step - back), throughStep);
     }
   }
   return null;
@@ -149,7 +165,10 @@ export interface OfferedLine {
   readonly spot: Spot;
 }
 
-/** The key lines that ran in the turn, in their order. The one at which it opens is always among them. */
+/** More would take the room of the source. */
+const offeredMax = 6;
+
+/** The key lines that ran in the turn around the one at which it opens, in their order. */
 export function offeredLines({ trace, turn, storeId, spot, key }: Opening): OfferedLine[] {
   const calls = trace.callsIn(turn, storeId);
   const isOpened = (other: Spot): boolean => other.call === spot?.call && other.statement === spot.statement;
@@ -162,11 +181,8 @@ export function offeredLines({ trace, turn, storeId, spot, key }: Opening): Offe
   const bug = trace.bugs.find(({ call }) => call.turn === turn && call.storeId === storeId && !call.isForViewers);
   if (bug) lines.push({ label: () => t("Planted bug or changed rule"), spot: bug });
   if (spot && !lines.some((line) => isOpened(line.spot))) lines.push({ label: key?.label ?? (() => spot.call.name), spot });
-  return lines.sort((a, b) => timeOf(a.spot) - timeOf(b.spot) || (a.spot.statement ?? -1) - (b.spot.statement ?? -1));
-}
-
-/** Roughly where a spot is in its trace: where the last call begins that its function has made up to there. */
-function timeOf({ call, statement = -1 }: Spot): number {
-  const madeSoFar = call.children.filter(({ site }) => (site?.statement ?? 0) <= statement);
-  return madeSoFar.at(-1)?.start ?? call.start;
+  lines.sort((a, b) => (a.spot.position ?? a.spot.call.start) - (b.spot.position ?? b.spot.call.start));
+  const opened = lines.findIndex((line) => isOpened(line.spot));
+  const first = Math.max(0, Math.min(opened - 2, lines.length - offeredMax));
+  return lines.filter((line, at) => line.spot === bug || (at >= first && at < first + offeredMax));
 }

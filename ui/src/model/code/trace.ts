@@ -51,13 +51,16 @@ export interface Call {
 export interface Spot {
   readonly call: Call;
   readonly statement?: number;
+  /** When it ran, if that is known. */
+  readonly position?: number;
 }
 
 /** The calls with which a driver makes a store work. Others only read it. */
 const inputName =
   /^(Store\.(Step|Tick|Propose|Ready|Advance|Respond|Campaign|SetElectionTimeout|Report\w+)|Open|(ChangedRules|Outbox)\.[A-Z]\w*)$/;
 /** Raft's trace functions are empty in this build. */
-const viewersName = /^(peerObservation\.|discardLogger\.|snapshotSender\.report$|machine\.(state|peerState)$|newMachine\.func$|trace[A-Z])/;
+const viewersName =
+  /^(peerObservation\.|discardLogger\.|snapshotSender\.report$|machine\.(state|peerState|openReadOnly)$|newMachine\.func$|trace[A-Z])/;
 
 export class Trace {
   readonly step: number;
@@ -76,10 +79,10 @@ export class Trace {
     const stack: Call[] = [];
     // The body of a loop over an iterator runs while that is the innermost call, so the running call need not be the last one.
     let running: Call | undefined;
-    const spot = (): Spot | null => (running ? { call: running, statement: running.statements.at(-1) } : null);
+    const spot = (position: number): Spot | null => (running ? { call: running, statement: running.statements.at(-1), position } : null);
     let storeId = 0;
     measured.words.forEach((word, position) => {
-      if (wanted.has(position)) this.#spots.set(position, spot());
+      if (wanted.has(position)) this.#spots.set(position, spot(position));
       const value = word >>> kindBits;
       switch (word & ((1 << kindBits) - 1)) {
         case wordKinds.statement:
@@ -87,7 +90,7 @@ export class Trace {
           running?.statements.push(value);
           break;
         case wordKinds.enter:
-          running = this.#addCall(value, index.functions[value].name, storeId, spot(), position);
+          running = this.#addCall(value, index.functions[value].name, storeId, spot(position), position);
           stack.push(running);
           break;
         case wordKinds.leave: {
@@ -100,7 +103,7 @@ export class Trace {
           storeId = value;
           break;
         case wordKinds.bug:
-          if (running) this.bugs.push(spot()!);
+          if (running) this.bugs.push(spot(position)!);
       }
     });
   }
@@ -109,7 +112,19 @@ export class Trace {
     const parent = site?.call;
     const isForViewers = parent?.isForViewers === true || viewersName.test(name);
     const turn = this.turnAt(start);
-    const call: Call = { goFunction, name, storeId, turn, site, children: [], statements: [], input: null, isForViewers, start, end: Infinity };
+    const call: Call = {
+      goFunction,
+      name,
+      storeId,
+      turn,
+      site,
+      children: [],
+      statements: [],
+      input: null,
+      isForViewers,
+      start,
+      end: Infinity,
+    };
     // A client's callback may send its next command to another store.
     const outer = parent?.storeId === storeId ? parent.input : null;
     call.input = outer ?? (inputName.test(name) ? call : null);
@@ -144,6 +159,17 @@ export function pathTo(spot: Spot): Spot[] {
 export function lineOf({ call, statement }: Spot, { index }: Sources): Line {
   const { file, line } = index.functions[call.goFunction];
   return { file, line: statement === undefined ? line : index.statements[statement][1] };
+}
+
+/** A call, and those within it of the function literals that are written in its function. */
+export function withLiterals(call: Call, { index }: Sources): Call[] {
+  const own = index.functions[call.goFunction];
+  const isLiteral = ({ goFunction }: Call): boolean => {
+    const { file, line } = index.functions[goFunction];
+    return goFunction !== call.goFunction && file === own.file && line >= own.line && line <= own.lastLine;
+  };
+  const within = ({ children }: Call): Call[] => children.flatMap((child) => [child, ...within(child)]);
+  return [call, ...within(call).filter(isLiteral)];
 }
 
 /** The lines of a file that ran in some calls. */

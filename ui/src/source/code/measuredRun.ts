@@ -48,14 +48,27 @@ export class MeasuredRuns {
     return {
       of: (step) => this.#ask(run, () => this.#trace(step)),
       findLast: async (words, storeId, fromStep, throughStep) => {
-        const found = await this.#find(run, { words, storeId, fromStep, throughStep, untilMicros: Number.MAX_SAFE_INTEGER, wantsLast: true });
+        const found = await this.#find(run, {
+          words,
+          storeId,
+          fromStep,
+          throughStep,
+          untilMicros: Number.MAX_SAFE_INTEGER,
+          wantsLast: true,
+        });
         return found.isFound ? found.step : null;
       },
     };
   }
 
   /** The first step after an instant that has a word, on a store or, for 0, on any. */
-  async findNext(run: Run, word: number, storeId: number, after: { step: number; micros: number }, signal: AbortSignal): Promise<SearchResult> {
+  async findNext(
+    run: Run,
+    word: number,
+    storeId: number,
+    after: { step: number; micros: number },
+    signal: AbortSignal,
+  ): Promise<SearchResult> {
     const search = { words: [word], storeId, untilMicros: after.micros + searchMicrosMax, wantsLast: false };
     let result: SearchResult = { step: 0, isFound: false, reachedMicros: after.micros };
     for (let done = after.step; done < after.step + searchStepsMax && !result.isFound && !signal.aborted; done += searchStepsAtOnce) {

@@ -32,7 +32,7 @@ interface Functions {
 
 type Program = Instance & Functions;
 
-declare const globalThis: { raftplayTracer: Functions };
+const scope = globalThis as unknown as { raftplayTracer: Functions };
 
 /** To go back by one step, at most this many are repeated, except when a snapshot has to be made first. */
 const stepsBetweenSnapshots = 500;
@@ -51,7 +51,7 @@ export class Tracer {
   }
 
   static async start(module: WebAssembly.Module, onEnd: (reason: unknown) => void): Promise<Tracer> {
-    const start = async (): Promise<Program> => ({ ...(await startInstance(module, onEnd)), ...globalThis.raftplayTracer });
+    const start = async (): Promise<Program> => ({ ...(await startInstance(module, onEnd)), ...scope.raftplayTracer });
     return new Tracer(await start(), start);
   }
 

@@ -206,7 +206,12 @@
   </div>
   {#if !presenting && model && layout}
     <LazyComponent wanted={isBatchOpen} load={() => import("./BatchList.svelte")}>
-      {#snippet children(BatchList)}<BatchList {model} peerStores={cluster.peerStores} onclose={toggleBatch} oncode={oncode && (() => oncode("disk"))} />{/snippet}
+      {#snippet children(BatchList)}<BatchList
+          {model}
+          peerStores={cluster.peerStores}
+          onclose={toggleBatch}
+          oncode={oncode && (() => oncode("disk"))}
+        />{/snippet}
     </LazyComponent>
     <p class={["hint muted", { optional: !limitation }]}>
       {limitation ||

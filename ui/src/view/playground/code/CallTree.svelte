@@ -34,7 +34,9 @@
             {#if isOpen}<ChevronDown aria-hidden="true" />{:else}<ChevronRight aria-hidden="true" />{/if}
           </button>
         {/if}
-        <button class="name mono" type="button" translate="no" aria-current={call === current} onclick={() => onchoose(call)}>{call.name}</button>
+        <button class="name mono" type="button" translate="no" aria-current={call === current} onclick={() => onchoose(call)}>
+          {call.name}
+        </button>
         {#if isOpen}{@render list(children)}{/if}
       </li>
     {/each}

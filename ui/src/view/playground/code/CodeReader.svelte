@@ -68,7 +68,7 @@
     void about.key;
     // At first, a cluster that does not stop is better than an empty tab.
     if (!about.isWaiting || (!onScreen.isSimulated && untrack(() => !shown.reading))) untrack(follow);
-    else untrack(() => shown.place ??= sources.lineAt("core/store/store.go")!);
+    else untrack(() => (shown.place ??= sources.lineAt("core/store/store.go")!));
   });
 
   // Another future makes a search useless.
@@ -128,8 +128,10 @@
 
   const note = $derived.by(() => {
     if (outcome) return outcome();
-    if (isForeign(onScreen.cluster) || onScreen.isInferred) return t("These stores run another program. This is raftplay's own, so no line is marked.");
-    if (!onScreen.isSimulated) return t("Lines can be measured only in a simulation. These functions usually handle such an event, and no line is marked.");
+    if (isForeign(onScreen.cluster) || onScreen.isInferred)
+      return t("These stores run another program. This is raftplay's own, so no line is marked.");
+    if (!onScreen.isSimulated)
+      return t("Lines can be measured only in a simulation. These functions usually handle such an event, and no line is marked.");
     if (opening?.trace.measured.isCut) return t("This step ran too many lines to record them all. The later ones are not marked.");
     return opening && !opening.spot ? t("No line of the store ran for this event.") : "";
   });
@@ -140,19 +142,38 @@
 
 <section class="code" aria-label={t("Source code")} aria-busy={shown.isBehind}>
   <div class="tools">
-    <button class="quiet" type="button" aria-label={t("Previous call")} title={t("Previous call")} aria-disabled={!previous} onclick={() => openSpot(previous && { call: previous })}>
+    <button
+      class="quiet"
+      type="button"
+      aria-label={t("Previous call")}
+      title={t("Previous call")}
+      aria-disabled={!previous}
+      onclick={() => openSpot(previous && { call: previous })}
+    >
       <ChevronLeft aria-hidden="true" />
     </button>
-    <button class="quiet" type="button" aria-label={t("Next call")} title={t("Next call")} aria-disabled={!next} onclick={() => openSpot(next && { call: next })}>
+    <button
+      class="quiet"
+      type="button"
+      aria-label={t("Next call")}
+      title={t("Next call")}
+      aria-disabled={!next}
+      onclick={() => openSpot(next && { call: next })}
+    >
       <ChevronRight aria-hidden="true" />
     </button>
-    <button class="quiet" type="button" aria-pressed={list === "calls"} onclick={() => (list = list === "calls" ? null : "calls")}>{t("All calls")}</button>
-    <button class="quiet" type="button" aria-pressed={list === "search"} onclick={() => (list = list === "search" ? null : "search")}>{t("Search files")}</button>
+    <button class="quiet" type="button" aria-pressed={list === "calls"} onclick={() => (list = list === "calls" ? null : "calls")}>
+      {t("All calls")}
+    </button>
+    <button class="quiet" type="button" aria-pressed={list === "search"} onclick={() => (list = list === "search" ? null : "search")}>
+      {t("Search files")}
+    </button>
     <select
       class="field"
       aria-label={t("Store whose lines are shown")}
       value={about.storeId}
-      onchange={({ currentTarget: { value } }) => sharedSelection.select(Number(value) > 0 ? { kind: "store", id: Number(value) } : { kind: "none" })}
+      onchange={({ currentTarget: { value } }) =>
+        sharedSelection.select(Number(value) > 0 ? { kind: "store", id: Number(value) } : { kind: "none" })}
     >
       <option value={0} disabled={sharedSelection.opened > 0}>{t("Any store")}</option>
       {#each onScreen.cluster.stores as { id } (id)}<option value={id}>{storeName(id)}</option>{/each}
@@ -180,9 +201,20 @@
     </div>
   {/if}
   <nav class="path" aria-label={t("The calls that led here")}>
-    {#if shown.earlier.length > 0}<button class="as-link" type="button" onclick={() => void leaveList(() => shown.jumpBack())}>← {t("Where you were")}</button>{/if}
+    {#if shown.earlier.length > 0}<button class="as-link" type="button" onclick={() => void leaveList(() => shown.jumpBack())}>
+        ← {t("Where you were")}
+      </button>{/if}
     {#each place?.spot && !isPlaying ? pathTo(place.spot) : [] as spot (spot.call)}
-      <button class="mono" type="button" translate="no" aria-current={spot.call === call} onclick={() => openSpot(spot)}>{spot.call.name}</button>
+      <button
+        class="mono"
+        type="button"
+        translate="no"
+        title={sources.addressOf(shown.placeOf(spot))}
+        aria-current={spot.call === call}
+        onclick={() => openSpot(spot)}
+      >
+        {spot.call.name}
+      </button>
     {/each}
   </nav>
   <div class="view">
@@ -200,7 +232,11 @@
     {/if}
     {#if list === "calls"}
       <div class="list">
-        <CallTree roots={worked.filter((each) => each.input === each)} current={call} onchoose={(chosen) => void leaveList(() => openSpot({ call: chosen }))} />
+        <CallTree
+          roots={worked.filter((each) => each.input === each)}
+          current={call}
+          onchoose={(chosen) => void leaveList(() => openSpot({ call: chosen }))}
+        />
         {#if worked.length === 0}<p class="muted">{t("No call was measured.")}</p>{/if}
       </div>
     {:else if list === "search"}
@@ -252,6 +288,11 @@
   }
 
   .sentence {
+    display: -webkit-box;
+    overflow: hidden;
+    -webkit-box-orient: vertical;
+    -webkit-line-clamp: 3;
+    line-clamp: 3;
     font-weight: 600;
   }
 
@@ -278,6 +319,7 @@
 
   .path .mono {
     min-height: 24px;
+    padding: 0;
     color: var(--link);
     font-size: inherit;
   }

@@ -3,7 +3,7 @@
   import { catalog } from "../../../i18n";
   import { foldsOf } from "../../../model/code/folds";
   import type { Sources } from "../../../model/code/sources";
-  import { linesRun, type Call } from "../../../model/code/trace";
+  import { linesRun, withLiterals, type Call } from "../../../model/code/trace";
   import type { Place } from "./shownCode.svelte";
   import { Viewer, type Handlers } from "./viewer";
 
@@ -31,7 +31,7 @@
     viewer?.show({
       file: sources.index.files[file],
       line,
-      ran: spot ? linesRun([spot.call], file, sources) : all,
+      ran: spot ? linesRun(withLiterals(spot.call, sources), file, sources) : all,
       ranElsewhere: all,
       folds: spot ? foldsOf(spot.call, sources).filter(({ first, last }) => line < first || line > last) : [],
     });

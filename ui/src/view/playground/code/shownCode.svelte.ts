@@ -63,6 +63,8 @@ export class ShownCode {
 
   #measured: Promise<MeasuredRuns> | null = null;
   #wanted: { readonly subject: Subject; readonly instant: Instant } | null = null;
+  /** The reader has gone elsewhere while the wanted subject was measured. */
+  #hasJumped = false;
   #isEnded = false;
 
   constructor(sources: Sources) {
@@ -72,13 +74,14 @@ export class ShownCode {
   /** While one subject is measured, only the latest of the others waits. */
   follow(subject: Subject, instant: Instant): void {
     this.#wanted = { subject, instant };
+    this.#hasJumped = false;
     if (!this.isBehind) void this.retry();
   }
 
   async retry(): Promise<void> {
     this.isBehind = true;
     this.failure = null;
-    for (let asked = null; this.#wanted && asked !== this.#wanted && !this.#isEnded; ) {
+    for (let asked = null; this.#wanted && asked !== this.#wanted && !this.#isEnded;) {
       asked = this.#wanted;
       const { subject, instant } = asked;
       const reading = await this.#read(subject, instant).catch((error: unknown) => {
@@ -109,6 +112,7 @@ export class ShownCode {
       return file === line.file && first <= line.line && line.line <= lastLine;
     });
     const call = own.find(({ site }) => preferred && site?.call === preferred.call && site.statement === preferred.statement) ?? own.at(0);
+    this.#hasJumped = true;
     if (this.place) this.earlier = [...this.earlier, this.place];
     this.place = { file: line.file, line: line.line, spot: call && { call } };
   }
@@ -119,7 +123,12 @@ export class ShownCode {
   }
 
   /** Runs until a line runs, and returns its step. If it does not run within the limit, it returns for how long that was tried. */
-  async runUntil(line: Line, storeId: number, instant: Instant, signal: AbortSignal): Promise<{ step: number } | { micros: number } | null> {
+  async runUntil(
+    line: Line,
+    storeId: number,
+    instant: Instant,
+    signal: AbortSignal,
+  ): Promise<{ step: number } | { micros: number } | null> {
     const { run } = instant;
     const found = this.#lineAt(line);
     if (!run || !found) return null;
@@ -150,18 +159,21 @@ export class ShownCode {
 
   #present(reading: Reading): void {
     this.reading = reading;
-    const { place } = this;
-    if (place && (this.isPinned || !reading.first)) this.place = { file: place.file, line: place.line };
+    const staysPut = this.isPinned || this.#hasJumped;
+    const withoutCall = ({ file, line }: Place): Place => ({ file, line });
+    this.earlier = staysPut ? this.earlier.map(withoutCall) : [];
+    if (this.place && (staysPut || !reading.first)) this.place = withoutCall(this.place);
     else this.place = reading.first ?? this.sources.lineAt("core/store/store.go")!;
-    this.earlier = [];
   }
 
   async #read(subject: Subject, instant: Instant): Promise<Reading> {
     if (!instant.run || subject.kind === "nothing") return this.#readUnmeasured(subject);
     const traces = (await this.#startWorker()).tracesOf(instant.run);
     if (subject.kind === "event") {
-      const opening = await openEvent(subject.event, subject.alikeBefore, traces);
-      return this.#readOpening(subject.rule ? preferring(keyLinesOfRule(subject.rule), opening) : opening, sentenceOf(subject));
+      const found = await openEvent(subject.event, subject.alikeBefore, traces);
+      const opening = subject.rule ? preferring(keyLinesOfRule(subject.rule), found) : found;
+      const stops = opening.spot ? offeredLines(opening).map(({ label, spot }) => ({ label, place: this.placeOf(spot) })) : [];
+      return { sentence: sentenceOf(subject), opening, stops, first: opening.spot ? this.placeOf(opening.spot) : undefined };
     }
     let opening: Opening | null;
     if (subject.kind === "line") {
@@ -172,18 +184,17 @@ export class ShownCode {
     }
     if (!opening?.spot) {
       const unmeasured = this.#readUnmeasured(subject);
-      return unmeasured.first ? { ...unmeasured, sentence: () => t("This function has not run lately, so no line is marked.") } : unmeasured;
+      return unmeasured.first
+        ? { ...unmeasured, sentence: () => t("This function has not run lately, so no line is marked.") }
+        : unmeasured;
     }
     const values = { store: storeName(opening.storeId), name: opening.spot.call.name };
     const micros = instant.micros - opening.trace.measured.turns[opening.turn].micros;
-    return this.#readOpening(opening, () =>
-      micros > 0 ? t("{store} ran {name} {duration} earlier.", { ...values, duration: formatDuration(micros) }) : t("{store} runs {name}.", values),
-    );
-  }
-
-  #readOpening(opening: Opening, sentence: Wording): Reading {
-    const stops = opening.spot ? offeredLines(opening).map(({ label, spot }) => ({ label, place: this.placeOf(spot) })) : [];
-    return { sentence, opening, stops, first: opening.spot ? this.placeOf(opening.spot) : undefined };
+    const sentence = (): string =>
+      micros > 0
+        ? t("{store} ran {name} {duration} earlier.", { ...values, duration: formatDuration(micros) })
+        : t("{store} runs {name}.", values);
+    return { sentence, opening, stops: [], first: this.placeOf(opening.spot) };
   }
 
   /** The functions that usually have to do with a subject. */

@@ -1,8 +1,9 @@
 /** Decides what the tab Code is about: what the reader or a lesson has asked for, or else the latest event. */
-import { commitBefore, countAlikeBefore, latestEventOf } from "../../../model/code/opening";
+import { countAlikeBefore, decidingEvent, latestEventOf } from "../../../model/code/opening";
 import { eventAt } from "../../../model/eventLog/eventLog";
 import type { LoggedEvent } from "../../../model/eventLog/loggedEvent";
 import { contributions } from "../../session/contributions.svelte";
+import { intervention } from "../../session/intervention.svelte";
 import { onScreen } from "../../session/onScreen.svelte";
 import type { CodeWish } from "../../session/panels.svelte";
 import { sharedSelection } from "../../session/sharedSelection.svelte";
@@ -19,6 +20,8 @@ export class CodeSubject {
   readonly #where = $derived(`${onScreen.branchKey} ${onScreen.seq} ${this.storeId}`);
   #wished = $state.raw<{ readonly wish: Wish; readonly where: string } | null>(null);
   readonly #moment = new ShownMoment();
+  /** The reader has come here by the keys for the next and the previous event. */
+  readonly #isSingleStep = $derived(intervention.latest?.what === "event" && intervention.latest.throughSeq === onScreen.seq);
 
   /** Code that changes with each frame could not be read. A live cluster does not stop, and the tab keeps its first event. */
   readonly isWaiting: boolean = $derived(onScreen.playing || stepping.isMoving);
@@ -29,8 +32,10 @@ export class CodeSubject {
     return part && { kind: "functions", names: [part.name], storeId: part.storeId, isCallSite: part.isCallSite };
   });
 
-  /** It is another text whenever there is something else to show. */
-  readonly key: string = $derived(`${this.#where} ${JSON.stringify(this.#wish)} ${stepping.progress?.isCurrent} ${this.instant.run !== null}`);
+  /** It is another text whenever there is something else to show. A wish also says how long ago its function ran. */
+  readonly key: string = $derived(
+    `${this.#where} ${JSON.stringify(this.#wish)} ${this.#isSingleStep} ${this.instant.run !== null} ${this.#wish && onScreen.nowMicros}`,
+  );
 
   /** The wish holds until the page moves. */
   ask(wish: Wish): void {
@@ -48,17 +53,23 @@ export class CodeSubject {
     if (wish && wish.kind !== "event") return wish;
     const { eventLog } = onScreen;
     const wished = wish && eventAt(eventLog, wish.seq);
-    const event = wished && wished.storeId > 0 ? wished : (this.#toldEvent() ?? latestEventOf(eventLog, wish?.seq ?? onScreen.seq, this.storeId));
+    const event =
+      wished && wished.storeId > 0
+        ? wished
+        : ((wish ? undefined : this.#toldEvent()) ?? latestEventOf(eventLog, wish?.seq ?? onScreen.seq, this.storeId));
     if (!event) return { kind: "nothing", storeId: this.storeId };
     return { kind: "event", event, alikeBefore: countAlikeBefore(eventLog, event), rule: wish?.rule };
   }
 
-  /** Step ends after all that follows from a moment. The reader is after the event that the caption tells. */
+  /** Step and commands end after all that follows from them. The reader is after the event that the caption tells. */
   #toldEvent(): LoggedEvent | undefined {
-    if (!stepping.progress?.isCurrent) return undefined;
-    const told = this.#moment.events.filter(({ storeId, kind }) => storeId > 0 && kind !== "violation" && [0, storeId].includes(this.storeId));
-    // If several stores do the same, the stage highlights the last one.
-    const event = told.findLast(({ kind }) => kind === told[0].kind);
-    return event && (commitBefore(onScreen.eventLog, event) ?? event);
+    if (this.#isSingleStep) return undefined;
+    const told = this.#moment.events.filter(
+      ({ storeId, kind }) => storeId > 0 && kind !== "violation" && [0, storeId].includes(this.storeId),
+    );
+    // Of several stores, the stage highlights the last one.
+    const lastStoreId = told.toSorted((a, b) => a.seq - b.seq).at(-1)?.storeId;
+    const event = told.find(({ storeId }) => storeId === lastStoreId);
+    return event && decidingEvent(onScreen.eventLog, event);
   }
 }

@@ -30,7 +30,10 @@ const colours = HighlightStyle.define([
   { tag: [tags.string, tags.character, tags.number], color: "var(--t2)" },
   { tag: tags.comment, color: "var(--muted)", fontStyle: "italic" },
   { tag: tags.typeName, color: "var(--t9)" },
-  { tag: [tags.function(tags.variableName), tags.function(tags.propertyName), tags.function(tags.definition(tags.variableName))], color: "var(--link)" },
+  {
+    tag: [tags.function(tags.variableName), tags.function(tags.propertyName), tags.function(tags.definition(tags.variableName))],
+    color: "var(--link)",
+  },
 ]);
 
 const bar = (colour: string): string => `inset 3px 0 ${colour}`;
@@ -116,8 +119,9 @@ export class Viewer {
       this.#file = file;
     }
     const { doc } = view.state;
-    const mark = (number: number, name: string): ReturnType<Decoration["range"]> => Decoration.line({ class: name }).range(doc.line(number).from);
-    const marks = [...new Set([...ran, ...ranElsewhere])].map((number) => mark(number, ran.has(number) ? "ran" : "ran-elsewhere"));
+    const ranHere = Decoration.line({ class: "ran" });
+    const ranThere = Decoration.line({ class: "ran-elsewhere", attributes: { title: t("This line ran in another call") } });
+    const marks = [...new Set([...ran, ...ranElsewhere])].map((each) => (ran.has(each) ? ranHere : ranThere).range(doc.line(each).from));
     const attributes = { "aria-label": t("Source of {file}", { file: file.name }), inputmode: "none" };
     const { from, text } = doc.line(line);
     const anchor = from + text.length - text.trimStart().length;
@@ -128,7 +132,7 @@ export class Viewer {
       selection: { anchor },
       effects: [
         this.#marks.reconfigure([
-          EditorView.decorations.of(Decoration.set([...marks, mark(line, "current")], true)),
+          EditorView.decorations.of(Decoration.set([...marks, Decoration.line({ class: "current" }).range(from)], true)),
           EditorView.contentAttributes.of(attributes),
         ]),
         ...folds.map(({ first, last }) => foldEffect.of({ from: doc.line(first).from, to: doc.line(last).to })),

@@ -16,7 +16,12 @@
 </script>
 
 {#if panels.tabs.includes("code")}
-  <button class={look} type="button" title={t("Show the lines behind event {number}", { number: formatCount(seq) })} onclick={() => void playback.showCode({ kind: "event", seq, rule })}>
+  <button
+    class={look}
+    type="button"
+    title={t("Show the lines behind event {number}", { number: formatCount(seq) })}
+    onclick={() => void playback.showCode({ kind: "event", seq, rule })}
+  >
     {tc("source code", "Code")}
   </button>
 {/if}
