@@ -107,7 +107,9 @@ test("Rules, Why?, an event's details and Inside lead to their lines", async ({ 
   const leader = await playground.elect();
   const { tab, current, path } = partsOf(page);
   const toCode = playground.panel.getByRole("button", { name: "Code", exact: true });
-  await playground.until("entry 1 is committed");
+  await playground.until("0.3 s pass");
+  await playground.order("put city Kyoto");
+  await playground.until("entry 2 is committed");
   await playground.tab("Rules");
   await toCode.first().click();
   await expect(current).toContainText("srt[pos]");

@@ -38,9 +38,11 @@ test("the docs' picture of the code", picture, async ({ playground, page }) => {
   await playground.open();
   await playground.elect();
   for (const line of ["crash S5", "put city Kyoto"]) await playground.order(line);
-  await playground.until("city = Kyoto on three stores");
-  for (const line of ["crash S1", "restart S5"]) await playground.order(line);
-  await playground.until("1 s pass");
+  await playground.until("0.3 s pass");
+  await playground.order("crash S1");
+  // By then, the others no longer wait for S1, but none of them has timed out.
+  await playground.until("1.55 s pass");
+  await playground.order("restart S5");
   await playground.order("timeout S5");
   await playground.tab("Code");
   await playground.button("Step").click();

@@ -122,7 +122,7 @@ export class Viewer {
     const ranHere = Decoration.line({ class: "ran" });
     const ranThere = Decoration.line({ class: "ran-elsewhere", attributes: { title: t("This line ran in another call") } });
     const marks = [...new Set([...ran, ...ranElsewhere])].map((each) => (ran.has(each) ? ranHere : ranThere).range(doc.line(each).from));
-    const attributes = { "aria-label": t("Source of {file}", { file: file.name }), inputmode: "none" };
+    const attributes = { "aria-label": t("Source of {file}", { file: file.name }), inputmode: "none", tabindex: "0" };
     const { from, text } = doc.line(line);
     const anchor = from + text.length - text.trimStart().length;
     // What there is to read of a function is below its first line.
