@@ -37,13 +37,13 @@ test("the docs' animation of a leader's crash", picture, async ({ playground, pa
 test("the docs' picture of the code", picture, async ({ playground, page }) => {
   await playground.open();
   await playground.elect();
-  for (const line of ["crash S5", "put city Kyoto"]) await playground.order(line);
+  for (const line of ["crash S3", "put city Kyoto"]) await playground.order(line);
   await playground.until("0.3 s pass");
   await playground.order("crash S1");
   // By then, the others no longer wait for S1, but none of them has timed out.
-  await playground.until("1.55 s pass");
-  await playground.order("restart S5");
-  await playground.order("timeout S5");
+  await playground.until("1.7 s pass");
+  await playground.order("restart S3");
+  await playground.order("timeout S3");
   await playground.tab("Code");
   await playground.button("Step").click();
   await expect(page.getByRole("button", { name: "Compares the logs" })).toHaveAttribute("aria-current", "true");

@@ -1,5 +1,5 @@
 /** If the window is too small for all panels, scrolls the page to those that a step is about. The stage stays in view, unless the step
- * points only at the logs or the panel. */
+ * points at code, or only at the logs or the panel. */
 import type { Step } from "../../../lesson/lesson";
 import { isInLogs } from "../../../lesson/stepFocus";
 import { tabOfStep } from "./stepTab";
@@ -18,7 +18,8 @@ function scrollToPicture(step: Step, card: HTMLElement): void {
   const bottom = Math.max(picture!.bottom, panel?.bottom ?? -Infinity);
   const hidden = bottom - (isCardBelow ? cardTop : innerHeight);
   const logs = pointsAt.length > 0 && pointsAt.every(isInLogs) && !task ? box(".logs-pane") : undefined;
-  const isAboutPanel = pointsAt.length > 0 && pointsAt.every(({ kind }) => kind === "panel" || kind === "function") && !task;
+  const isAboutCode = pointsAt.some(({ kind }) => kind === "function");
+  const isAboutPanel = (isAboutCode || (pointsAt.length > 0 && pointsAt.every(({ kind }) => kind === "panel"))) && !task;
   const room = (box(".map-panel") ?? logs ?? (isAboutPanel ? panel : undefined) ?? stage).top;
   const distance = Math.max(-scrollY, Math.min(room, hidden));
   // The card covers the command line completely, or not at all.

@@ -183,7 +183,9 @@
     {#if isPlaying}
       <p>{t("Pause, or press Step, to see the lines behind an event.")}</p>
     {:else}
-      <p class="sentence">{reading ? reading.sentence() : t("Repeating the run to measure its lines…")}</p>
+      <p class="sentence">
+        {reading && (reading.opening || !shown.isBehind) ? reading.sentence() : t("Repeating the run to measure its lines…")}
+      </p>
     {/if}
     {#if shown.failure}
       <p class="bad">
@@ -356,6 +358,18 @@
 
   .file {
     isolation: isolate;
+  }
+
+  /* On a phone, the buttons are tall, so the source comes first. */
+  @container tab (width < 400px) {
+    .words {
+      order: -2;
+    }
+
+    .view {
+      order: -1;
+      min-height: max(58cqh, 11rem);
+    }
   }
 
   /* Most answers take a few milliseconds, and need no sign. */

@@ -1,6 +1,15 @@
 /** Shows one file with CodeMirror: its colours, the lines that ran, and folds over what a call has skipped. */
 import { standardKeymap } from "@codemirror/commands";
-import { codeFolding, foldedRanges, foldEffect, HighlightStyle, LRLanguage, syntaxHighlighting, unfoldEffect } from "@codemirror/language";
+import {
+  codeFolding,
+  foldedRanges,
+  foldEffect,
+  forceParsing,
+  HighlightStyle,
+  LRLanguage,
+  syntaxHighlighting,
+  unfoldEffect,
+} from "@codemirror/language";
 import { Compartment, EditorState, type Extension, type StateEffect } from "@codemirror/state";
 import { Decoration, EditorView, highlightActiveLineGutter, keymap, lineNumbers } from "@codemirror/view";
 import { parser } from "@lezer/go";
@@ -53,6 +62,7 @@ const theme = EditorView.theme({
   "@media (forced-colors: active)": { ".ran": { borderLeft: "3px solid Highlight" } },
 });
 
+const parseMillisMax = 60;
 const go = LRLanguage.define({ parser });
 
 function describeFold({ doc }: EditorState, { from, to }: { from: number; to: number }): string {
@@ -139,6 +149,8 @@ export class Viewer {
         EditorView.scrollIntoView(anchor, { y: "start" }),
       ],
     });
+    // Otherwise, the colours of a long file would come only when the browser is idle.
+    forceParsing(view, doc.length, parseMillisMax);
   }
 
   focus(): void {
