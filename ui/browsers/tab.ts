@@ -4,7 +4,7 @@ import { menuOf } from "../tools/testing/menuOf";
 import type { WebDriver } from "./webDriver";
 
 const enterKey = "\uE007";
-const panelOpener = "Events, details, rules and more";
+const panelOpener = "Events, details, rules, code and more";
 
 /** A string is the whole name. */
 type Name = string | RegExp;

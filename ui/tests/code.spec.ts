@@ -102,6 +102,37 @@ test("the run goes on until a line, or the tab says that it does not run", async
   await expect(current).toContainText("r.state = StateLeader");
 });
 
+test("it shows the event that was asked for, also among several at one instant", async ({ page, playground }) => {
+  await openCode(playground);
+  const { tab, current } = partsOf(page);
+  await playground.order("crash S3");
+  await playground.order("restart S3");
+  await expect(tab).toContainText("S3 restarts");
+  await playground.button("Tick").focus();
+  await page.keyboard.press("ArrowLeft");
+  await expect(tab).toContainText("S3 crashes");
+
+  // The restart is in the future, but in the same step.
+  await search(playground, "Store.openPeers");
+  await playground.tab("Events");
+  await playground.tab("Code");
+  await expect(current).toContainText("func (s *Store) openPeers(");
+  await playground.button("Run until this line").click();
+  await expect(tab).toContainText("S3 runs Store.openPeers.");
+  await expect(playground.store(/^S3, follower/)).toBeVisible();
+});
+
+test("while the run plays, Run until this line keeps the line, and its answer goes with it", async ({ page, playground }) => {
+  await playground.page.goto("./#code/raft.becomeLeader");
+  const { tab, current } = partsOf(page);
+  await expect(playground.leader()).toHaveCount(1);
+  await playground.button("Run until this line").click();
+  await expect(tab).toContainText("No store runs this line");
+  await expect(current).toContainText("func (r *raft) becomeLeader()");
+  await search(playground, "raft.bcastHeartbeat");
+  await expect(tab).not.toContainText("No store runs this line");
+});
+
 test("Rules, Why?, an event's details and Inside lead to their lines", async ({ page, playground }) => {
   await playground.open();
   const leader = await playground.elect();
@@ -125,7 +156,6 @@ test("Rules, Why?, an event's details and Inside lead to their lines", async ({ 
     .filter({ hasText: /vote for/ })
     .first()
     .click();
-  await playground.tab("Details");
   await toCode.click();
   await expect(current).toContainText("isUpToDate(");
 
@@ -142,9 +172,9 @@ test.describe(() => {
   test("without the instrumented build it shows the source and says why, and can try again", async ({ page, playground }) => {
     await page.route("**/code-*.wasm", (route) => route.fulfill({ status: 404 }));
     await openCode(playground);
-    const { tab, current, ran } = partsOf(page);
+    const { tab, ran } = partsOf(page);
     await expect(tab).toContainText("The lines could not be measured: the server responded with status 404.");
-    await expect(current).toBeVisible();
+    await expect(page.locator(".cm-line").first()).toBeVisible();
     await expect(ran).toHaveCount(0);
     await page.unroute("**/code-*.wasm");
     await playground.button("Try again").click();

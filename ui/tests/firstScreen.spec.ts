@@ -110,7 +110,7 @@ test("what the user has opened or closed stays so at the next visit", async ({ p
   await expect(page.getByRole("tab", { selected: true })).toHaveText("Faults");
   await expect(playground.button("Next message")).toBeVisible();
   await playground.button("Close the panel").click();
-  const opener = playground.button("Events, details, rules and more");
+  const opener = playground.button("Events, details, rules, code and more");
   await expect(opener).toBeFocused();
   await page.reload();
   await playground.atStore("S1", "Details");

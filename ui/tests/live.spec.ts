@@ -24,8 +24,8 @@ test("Code says that nothing can be measured, marks no line, and loads no instru
   page.on("request", (request) => /\/code-.*\.wasm/.test(request.url()) && loaded.push(request.url()));
   await attach(playground);
   await playground.tab("Code");
-  await expect(page.getByRole("region", { name: "Source code" })).toContainText("Lines can be measured only in a simulation.");
-  await expect(page.locator(".cm-line.current")).toBeVisible();
+  await expect(page.getByRole("region", { name: "Source code" })).toContainText("Lines can be measured only in a simulation");
+  await expect(page.locator(".cm-line").first()).toBeVisible();
   await expect(page.locator(".cm-line.ran, .cm-line.ran-elsewhere")).toHaveCount(0);
   await expect(playground.button("Run until this line")).toHaveCount(0);
   expect(loaded).toEqual([]);

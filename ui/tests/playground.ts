@@ -49,7 +49,7 @@ export class Playground {
   /** Selects a tab. If the panel is folded, it is opened first: on a phone, from the menu. */
   async tab(name: string): Promise<void> {
     const tab = this.page.getByRole("tab", { name, exact: true });
-    const opener = this.button("Events, details, rules and more");
+    const opener = this.button("Events, details, rules, code and more");
     await this.button("Menu").or(tab).first().waitFor();
     if (await opener.isVisible()) await opener.click();
     else if (this.isNarrow() && !(await this.page.getByRole("tablist").isVisible())) return this.fromPageMenu(name);

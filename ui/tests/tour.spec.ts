@@ -115,7 +115,7 @@ async function tour(playground: Playground, hands: Hands, picture: (name: string
   });
 
   await test.step("see the messages of the write", async () => {
-    await press("Events, details, rules and more");
+    await press("Events, details, rules, code and more");
     await hands.choose(page.getByRole("tab", { name: "Messages" }));
     await expect(page.getByRole("tabpanel")).toContainText("put city Kyoto");
     await picture("messages");

@@ -59,7 +59,7 @@ func encodeStep(step tracer.Step) map[string]any {
 func encodeEvent(e tracer.Event) any {
 	message := e.ProtoReflect()
 	body := message.WhichOneof(message.Descriptor().Oneofs().ByName("body"))
-	encoded := map[string]any{"position": e.Position, "storeId": e.GetStoreId(), "kind": body.JSONName()}
+	encoded := map[string]any{"position": e.Position, "turn": e.Turn, "storeId": e.GetStoreId(), "kind": body.JSONName()}
 	if e.Origin != nil {
 		encoded["origin"] = map[string]any{"step": e.Origin.Step, "number": e.Origin.Number}
 	}

@@ -6,6 +6,7 @@ import "../testing/analyzer";
 import { LessonPlayer } from "../../src/lesson/lessonPlayer";
 import { keyLines, keyLinesFor, spotsOf, type KeyLine } from "../../src/model/code/keyLines";
 import { countAlikeBefore, openEvent, openLatest } from "../../src/model/code/opening";
+import { groupBy } from "../../src/model/collections/groupBy";
 import type { LoggedEvent } from "../../src/model/eventLog/loggedEvent";
 import { partDescriptions } from "../../src/model/inside/parts";
 import { LossReason, Role } from "../../src/pb/sessionpb/v1/event_pb";
@@ -43,7 +44,7 @@ function kindOf({ kind, message, event: { body } }: LoggedEvent): string {
 async function openEvents(core: WasmCluster, run: Run): Promise<void> {
   const { eventLog, cluster } = core.state;
   const events = eventLog.events.filter(({ seq, storeId, kind }) => seq <= cluster.seq && storeId > 0 && kind !== "violation");
-  const chosen = [...Map.groupBy(events, kindOf).values()].flatMap((alike) => [alike[0], ...alike.slice(1).slice(-1)]);
+  const chosen = [...groupBy(events, kindOf).values()].flatMap((alike) => [alike[0], ...alike.slice(1).slice(-1)]);
   const traces = tracesOf(tracer, run);
   for (const event of chosen.sort((a, b) => a.seq - b.seq)) {
     const about = `event ${event.seq}, ${kindOf(event)}`;
@@ -71,8 +72,11 @@ test.each(lessons)("%s has the same hash with probes, and each function that it 
     const run = await exportRun(core);
     for (const part of lesson.steps[at].pointsAt.filter((each) => each.kind === "function")) {
       const key: KeyLine = part.isCallSite ? { calls: part.name } : { in: part.name };
-      const instant = { storeId: part.storeId, step: Number(run.steps), micros: Number(run.nowMicros) };
-      expect(await openLatest([key], instant, tracesOf(tracer, run), sources), `${part.name} in step ${at + 1}`).not.toBeNull();
+      const instant = { step: Number(run.steps), micros: Number(run.nowMicros) + 1 };
+      expect(
+        await openLatest([key], part.storeId, instant, tracesOf(tracer, run), sources),
+        `${part.name} in step ${at + 1}`,
+      ).not.toBeNull();
     }
   }
   const run = await exportRun(core);

@@ -19,8 +19,9 @@ type Tracer struct {
 	copy *session.Copy
 	// isObserving is set while the copy builds events.
 	isObserving bool
-	// events are those of the step that is traced, and origins those of its messages, by id.
-	events  []*sessionpb.Event
+	// turns and events are those of the step that is traced, and origins those of its messages, by id.
+	turns   []Turn
+	events  []Event
 	origins map[uint64]*probe.Origin
 }
 
@@ -41,7 +42,7 @@ type Turn struct {
 // Event is an event of a step, without violations.
 type Event struct {
 	*sessionpb.Event
-	Position int
+	Position, Turn int
 	// Origin is set for a message that is sent, if it is known where that was made.
 	Origin *probe.Origin
 }
@@ -104,29 +105,28 @@ func (t *Tracer) playTurn(step uint64) {
 // Trace returns what runs in a step. It has no turns if the run ends before. The result is valid until the next call.
 func (t *Tracer) Trace(step uint64) Step {
 	t.SkipTo(step)
-	t.events, t.origins = nil, map[uint64]*probe.Origin{}
-	var turns []Turn
+	t.turns, t.events, t.origins = nil, nil, map[uint64]*probe.Origin{}
 	probe.Start()
 	if step == 0 {
+		t.turns = append(t.turns, Turn{})
 		t.start()
-		turns = append(turns, Turn{})
 	}
 	for next, micros, ok := t.copy.Due(); ok && next == step; next, micros, ok = t.copy.Due() {
-		turns = append(turns, Turn{Position: probe.Position(), Micros: micros})
+		t.turns = append(t.turns, Turn{Position: probe.Position(), Micros: micros})
 		t.playTurn(step)
 	}
-	traced := Step{Trace: probe.Stop(), Turns: turns}
-	for _, e := range t.events {
-		origin := t.origins[e.GetMessageSent().GetMessage().GetId()]
-		traced.Events = append(traced.Events, Event{Event: e, Position: traced.Emitted[e], Origin: origin})
+	trace := probe.Stop()
+	for i, e := range t.events {
+		t.events[i].Position = trace.Emitted[e.Event]
 	}
-	return traced
+	return Step{Trace: trace, Turns: t.turns, Events: t.events}
 }
 
 // Event implements sim.Observer.
 func (t *Tracer) Event(e *sessionpb.Event) {
 	if probe.On && e.GetViolation() == nil {
-		t.events = append(t.events, e)
+		origin := t.origins[e.GetMessageSent().GetMessage().GetId()]
+		t.events = append(t.events, Event{Event: e, Turn: len(t.turns) - 1, Origin: origin})
 	}
 }
 

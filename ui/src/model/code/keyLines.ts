@@ -13,6 +13,8 @@ import type { Call, Spot } from "./trace";
 export interface KeyLine {
   readonly in?: string;
   readonly calls?: string;
+  /** A call from this function does not count. */
+  readonly except?: string;
   readonly at?: "start" | "end";
   readonly label?: () => string;
 }
@@ -20,7 +22,7 @@ export interface KeyLine {
 /** The reader is offered all of these that ran. */
 const offered = {
   // Timers and elections.
-  electionTimer: { calls: "raft.pastElectionTimeout", label: () => t("Is the election timer full?") },
+  electionTimer: { calls: "raft.pastElectionTimeout", label: () => t("Has the election timer run out?") },
   heartbeatTimer: { in: "raft.tickHeartbeat", label: () => t("Is a heartbeat due?") },
   checkQuorum: { calls: "ProgressTracker.QuorumActive", label: () => t("Does a majority still answer?") },
   preCandidate: { calls: "raft.becomePreCandidate", label: () => t("Becomes a pre-candidate") },
@@ -30,10 +32,11 @@ const offered = {
   reply: { in: "raft.Step", calls: "raft.send", label: () => t("Replies") },
   voteCount: { in: "stepCandidate", calls: "raft.poll", label: () => t("Counts the votes") },
   leader: { calls: "raft.becomeLeader", label: () => t("Becomes the leader") },
-  follower: { calls: "raft.becomeFollower", label: () => t("Becomes a follower") },
+  follower: { calls: "raft.becomeFollower", except: "newRaft", label: () => t("Becomes a follower") },
   transfer: { in: "peer.transferLeader", label: () => t("Transfers the leadership") },
   // Replication.
   proposal: { calls: "RawNode.Propose", label: () => t("Proposes the command") },
+  notLeader: { calls: "peer.notLeader", label: () => t("Refuses, because it does not lead") },
   append: { in: "raft.maybeSendAppend", calls: "raft.send", label: () => t("Makes an append") },
   previousEntry: { in: "raftLog.maybeAppend", calls: "raftLog.matchTerm", label: () => t("Checks the previous entry") },
   conflict: { in: "raftLog.maybeAppend", calls: "raftLog.append", label: () => t("Appends or replaces entries") },
@@ -50,8 +53,8 @@ const offered = {
   },
   ownTerm: { in: "raftLog.maybeCommit", label: () => t("Commits only in its own term") },
   // The loop.
-  write: { in: "machine.writeDone", label: () => t("The disk has written") },
-  sync: { in: "machine.syncDone", label: () => t("The disk has synced") },
+  write: { in: "machine.writeDone", label: () => t("The write ends") },
+  sync: { in: "machine.syncDone", label: () => t("The sync ends") },
   apply: { in: "peer.apply", calls: "peer.applyCommand", label: () => t("Applies a command") },
   put: { in: "stateMachine.put", label: () => t("Writes the key") },
   read: { in: "peer.startRead", label: () => t("Begins a read") },
@@ -62,7 +65,7 @@ const offered = {
   split: { in: "peer.applySplit", calls: "splitRegion", label: () => t("Splits the region") },
   changeRequest: { in: "confChanges.request", label: () => t("Checks a membership change") },
   change: { in: "peer.apply", calls: "confChanges.apply", label: () => t("Applies a membership change") },
-  newPeer: { calls: "Store.addPeer", label: () => t("Adds a peer") },
+  newPeer: { calls: "Store.addPeer", label: () => t("Creates the region's peer") },
   destroy: { in: "lifeCycle.destroyKeeping", label: () => t("Destroys the peer") },
   compaction: { in: "logCompaction.truncateTo", label: () => t("Compacts the log") },
   snapshot: { calls: "raft.maybeSendSnapshot", label: () => t("Needs a snapshot") },
@@ -78,24 +81,24 @@ export const offeredKeyLines: readonly KeyLine[] = Object.values(offered);
 export const keyLines = {
   ...offered,
   callback: { in: "Store.runCallbacks", label: () => t("Calls the callback") },
-  tick: { in: "Store.Tick" },
-  hup: { in: "raft.hup" },
-  raftStep: { in: "raft.Step" },
-  followerStep: { in: "stepFollower" },
-  leaderStep: { in: "stepLeader" },
+  tick: { in: "Store.Tick", label: () => t("Ticks the peers") },
+  hup: { in: "raft.hup", label: () => t("Starts an election") },
+  raftStep: { in: "raft.Step", label: () => t("Raft takes the message") },
+  followerStep: { in: "stepFollower", label: () => t("Raft takes the message") },
+  leaderStep: { in: "stepLeader", label: () => t("Raft takes the message") },
   followerCommit: { calls: "raftLog.commitTo", label: () => t("Learns the commit index") },
-  restore: { in: "raft.restore", calls: "raftLog.restore" },
-  admit: { in: "Store.admit" },
-  storeMessage: { in: "Store.stepStoreMessage" },
-  emptyEntry: { in: "peer.apply", at: "start" },
+  restore: { in: "raft.restore", calls: "raftLog.restore", label: () => t("Takes the snapshot's index") },
+  admit: { in: "Store.admit", label: () => t("Admits or refuses the message") },
+  storeMessage: { in: "Store.stepStoreMessage", label: () => t("The store takes the message") },
+  emptyEntry: { in: "peer.apply", at: "start", label: () => t("Applies an entry") },
   batch: { in: "peer.appendRaftReady", calls: "peer.writeRaftState", at: "end", label: () => t("Fills the batch") },
-  ready: { in: "Store.Ready" },
-  refusedWrite: { in: "peer.proposeWrite" },
-  command: { in: "Store.propose" },
-  follow: { in: "peer.followRaft" },
-  sender: { calls: "snapshotSender.report" },
-  open: { in: "Open" },
-  stop: { in: "machine.stopProcess" },
+  ready: { in: "Store.Ready", label: () => t("Fills the batch") },
+  refusedWrite: { in: "peer.proposeWrite", label: () => t("Checks the command") },
+  command: { in: "Store.propose", label: () => t("Checks the command") },
+  follow: { in: "peer.followRaft", label: () => t("Notes the change") },
+  sender: { calls: "snapshotSender.report", label: () => t("Reports on the snapshot") },
+  open: { in: "Open", label: () => t("Opens the store") },
+  stop: { in: "machine.stopProcess", label: () => t("The process ends") },
 } as const satisfies Record<string, KeyLine>;
 
 type Name = keyof typeof keyLines;
@@ -132,7 +135,7 @@ const ofRoles: Partial<Record<Role, Name>> = {
   [Role.FOLLOWER]: "follower",
 };
 
-const command: readonly Name[] = ["splitRequest", "changeRequest", "transfer", "proposal", "read", "refusedWrite", "command"];
+const command: readonly Name[] = ["splitRequest", "changeRequest", "transfer", "proposal", "notLeader", "read", "refusedWrite", "command"];
 
 const ofKinds: Partial<Record<EventKind, readonly Name[]>> = {
   ticked: ["electionTimer", "heartbeatTimer", "tick"],
@@ -204,7 +207,9 @@ export const keyLinesOfRule = (rule: RuleId): readonly KeyLine[] => (ofRules[rul
 /** Each time that a key line ran in some calls, in their order. */
 export function spotsOf(key: KeyLine, calls: readonly Call[]): Spot[] {
   return calls.flatMap((call): Spot[] => {
-    if (call.isForViewers || (key.in ?? call.name) !== call.name) return [];
+    if (call.isForViewers || call.name === key.except || (key.in ?? call.name) !== call.name) return [];
+    // The simulator makes some calls from files that are not shown.
+    if (!key.in && call.name === key.calls && !call.site) return [{ call }];
     const site = call.children.find(({ name }) => name === key.calls)?.site;
     if (key.calls && !site) return [];
     if (key.at === "start") return [{ call }];

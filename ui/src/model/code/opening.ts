@@ -3,8 +3,8 @@ import { t } from "../../i18n";
 import { eventAt, type EventLog } from "../eventLog/eventLog";
 import type { EventKind, LoggedEvent } from "../eventLog/loggedEvent";
 import { announcesInput, keyLinesFor, offeredKeyLines, spotsOf, type KeyLine } from "./keyLines";
-import type { Sources } from "./sources";
-import { enterWord, type Call, type Spot, type Trace } from "./trace";
+import type { Probe, Sources } from "./sources";
+import { enterWord, type Call, type MeasuredEvent, type Spot, type Trace } from "./trace";
 
 /** What one store has run in one turn, and the line to show first. */
 export interface Opening {
@@ -60,26 +60,56 @@ const decidedBy: Partial<Record<EventKind, readonly [kind: EventKind, direction:
 };
 
 export function decidingEvent(eventLog: EventLog, told: LoggedEvent): LoggedEvent {
-  const [kind, direction] = decidedBy[told.kind] ?? [told.kind, 1];
-  let other = eventAt(eventLog, told.seq);
-  for (; other?.step === told.step && other.timeMicros === told.timeMicros; other = eventAt(eventLog, other.seq + direction)) {
-    if (other.kind === kind && other.storeId === told.storeId) return other;
+  const wanted = decidedBy[told.kind];
+  return wanted ? findNear(eventLog, told, ...wanted) : told;
+}
+
+/** The command that an event follows from, if it is among the last that a command causes at once; otherwise the event itself. */
+export function commandOf(eventLog: EventLog, event: LoggedEvent): LoggedEvent {
+  const follows = ["operationSent", "messageSent", "writeStarted", "progressChanged"].includes(event.kind);
+  return follows ? findNear(eventLog, event, "operationStarted", -1) : event;
+}
+
+function findNear(eventLog: EventLog, event: LoggedEvent, kind: EventKind, direction: number): LoggedEvent {
+  let other = eventAt(eventLog, event.seq);
+  for (; other?.step === event.step && other.timeMicros === event.timeMicros; other = eventAt(eventLog, other.seq + direction)) {
+    if (other.kind === kind && other.storeId === event.storeId) return other;
   }
-  return told;
+  return event;
+}
+
+/** Where the page is. */
+export interface Instant {
+  readonly step: number;
+  readonly micros: number;
+  /** The last event, unless it is of an earlier step. */
+  readonly last?: { readonly event: LoggedEvent; readonly alikeBefore: number };
+}
+
+const measuredEvent = ({ measured }: Trace, { kind, storeId }: LoggedEvent, alikeBefore: number): MeasuredEvent | undefined =>
+  measured.events.filter((each) => each.kind === kind && each.storeId === storeId).at(alikeBefore);
+
+/** The last turn that has begun at an instant, in the trace of its step. Actions may follow in the same step, even at the same time. */
+export function currentTurn(trace: Trace, { micros, last }: Instant): number {
+  const shown = last && measuredEvent(trace, last.event, last.alikeBefore);
+  return Math.max(
+    shown?.turn ?? 0,
+    trace.measured.turns.findLastIndex((turn) => turn.micros < micros),
+  );
 }
 
 /** A message opens in the step that has made it, which is an earlier one if it had to wait for the disk. */
 export async function openEvent(event: LoggedEvent, alikeBefore: number, traces: Traces): Promise<Opening> {
   const { storeId } = event;
   let trace = await traces.of(event.step);
-  const measured = trace.measured.events.filter((each) => each.kind === event.kind && each.storeId === storeId).at(alikeBefore);
+  const measured = measuredEvent(trace, event, alikeBefore);
   if (!measured) return { trace, turn: 0, storeId, spot: null };
   let { position } = measured;
   if (measured.origin) {
     trace = await traces.of(measured.origin.step);
     position = trace.measured.made[measured.origin.number];
   }
-  const turn = trace.turnAt(position);
+  const turn = measured.origin ? trace.turnAt(position) : measured.turn;
   const own = trace.spotAt(position);
   const calls = trace.callsIn(turn, storeId);
   const keys = keyLinesFor(event);
@@ -96,6 +126,8 @@ export function preferring(keys: readonly KeyLine[], opening: Opening): Opening 
   const found = allFound(keys, trace.callsIn(turn, storeId), (spots) => spots).at(0);
   return found ? openingAt(trace, found.spot, found.key) : opening;
 }
+
+const timeOf = ({ position, call }: Spot): number => position ?? call.start;
 
 interface Found {
   readonly key: KeyLine;
@@ -127,16 +159,20 @@ const stepsBack = [30, 300, 3_000];
 /** The last time up to an instant that one of some key lines has run, on a store or, for 0, on any. */
 export async function openLatest(
   keys: readonly KeyLine[],
-  { storeId, step, micros }: { readonly storeId: number; readonly step: number; readonly micros: number },
+  storeId: number,
+  instant: Instant,
   traces: Traces,
   sources: Sources,
 ): Promise<Opening | null> {
+  const { step } = instant;
   const words = keys.flatMap((key) => sources.functionsNamed(key.calls ?? key.in ?? "")).map(enterWord);
   for (let at: number | null = step; at !== null;) {
     const trace = await traces.of(at);
-    const isPast = ({ turn }: Call): boolean => trace.measured.turns[turn].micros <= micros;
-    const calls = trace.calls.filter((call) => call.storeId > 0 && [0, call.storeId].includes(storeId) && isPast(call));
-    const found = allFound(keys, calls, (spots) => spots.reverse()).at(0);
+    const lastTurn = at === step ? currentTurn(trace, instant) : Infinity;
+    const calls = trace.calls.filter((call) => call.storeId > 0 && [0, call.storeId].includes(storeId) && call.turn <= lastTurn);
+    const found = allFound(keys, calls, (spots) => spots)
+      .sort((a, b) => timeOf(a.spot) - timeOf(b.spot))
+      .at(-1);
     if (found) return openingAt(trace, found.spot, found.key);
     const throughStep: number = at - 1;
     at = null;
@@ -148,11 +184,12 @@ export async function openLatest(
   return null;
 }
 
-/** The first time in a step that a statement runs, or without one, that its function begins. */
-export function openLine(trace: Trace, goFunction: number, statement: number | undefined, storeId: number): Opening | null {
+/** The first time in a step, from one of its turns on, that a statement runs, or without one, that its function begins. */
+export function openLine(trace: Trace, { goFunction, statement }: Probe, storeId: number, firstTurn: number): Opening | null {
   const call = trace.calls.find(
     (each) =>
       each.goFunction === goFunction &&
+      each.turn >= firstTurn &&
       each.storeId > 0 &&
       [0, each.storeId].includes(storeId) &&
       (statement === undefined || each.statements.includes(statement)),
@@ -181,7 +218,7 @@ export function offeredLines({ trace, turn, storeId, spot, key }: Opening): Offe
   const bug = trace.bugs.find(({ call }) => call.turn === turn && call.storeId === storeId && !call.isForViewers);
   if (bug) lines.push({ label: () => t("Planted bug or changed rule"), spot: bug });
   if (spot && !lines.some((line) => isOpened(line.spot))) lines.push({ label: key?.label ?? (() => spot.call.name), spot });
-  lines.sort((a, b) => (a.spot.position ?? a.spot.call.start) - (b.spot.position ?? b.spot.call.start));
+  lines.sort((a, b) => timeOf(a.spot) - timeOf(b.spot));
   const opened = lines.findIndex((line) => isOpened(line.spot));
   const first = Math.max(0, Math.min(opened - 2, lines.length - offeredMax));
   return lines.filter((line, at) => line.spot === bug || (at >= first && at < first + offeredMax));

@@ -35,6 +35,12 @@ export interface Line {
   readonly line: number;
 }
 
+/** A statement, or without one, the beginning of a function. */
+export interface Probe {
+  readonly goFunction: number;
+  readonly statement?: number;
+}
+
 export interface Reference {
   readonly name: string;
   readonly definition: Line;
@@ -87,10 +93,12 @@ export class Sources {
     return numbers.toSorted((a, b) => statements[b][1] - statements[a][1] || statements[a][3] - statements[b][3]).at(0);
   }
 
-  /** The function that begins in a line. */
-  functionAt({ file, line }: Line): number | undefined {
-    const number = this.index.functions.findIndex((each) => each.file === file && each.line === line);
-    return number < 0 ? undefined : number;
+  /** What shows that a line has run. Comments, declarations and closing braces have nothing. */
+  probeAt(at: Line): Probe | undefined {
+    const statement = this.statementAt(at);
+    if (statement !== undefined) return { goFunction: this.index.statements[statement][0], statement };
+    const goFunction = this.index.functions.findIndex(({ file, line }) => file === at.file && line === at.line);
+    return goFunction < 0 ? undefined : { goFunction };
   }
 
   /** The name at an offset, or just before it, if one of the files defines that. */

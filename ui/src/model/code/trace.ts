@@ -17,6 +17,8 @@ export interface MeasuredEvent {
   readonly kind: string;
   readonly storeId: number;
   readonly position: number;
+  /** A turn in which no line runs begins at the same position as the next, so that does not tell. */
+  readonly turn: number;
   /** Of a message that is sent: the step that has made it, and its place in `made` there. */
   readonly origin?: { readonly step: number; readonly number: number };
 }

@@ -17,8 +17,8 @@ export type Reference = "legend" | "commands";
 
 /** What the tab Code is asked to show instead of the latest event. */
 export type CodeWish =
-  /** rule: the lines of that are preferred. */
-  | { readonly kind: "event"; readonly seq: number; readonly rule?: RuleId }
+  /** rule: the lines of that are preferred. isMoment: the event stands for a moment, which another event may have decided. */
+  | { readonly kind: "event"; readonly seq: number; readonly rule?: RuleId; readonly isMoment?: boolean }
   /** The last call of one of these functions. storeId 0: on any store. */
   | { readonly kind: "functions"; readonly names: readonly string[]; readonly storeId: number; readonly isCallSite?: boolean }
   | { readonly kind: "address"; readonly address: string };

@@ -45,7 +45,7 @@
     </div>
   {:else if !arrangement.hasSheets}
     <button id="open-panel" class="quiet opener" type="button" onclick={() => panels.open("events")}>
-      <ChevronUp aria-hidden="true" />{t("Events, details, rules and more")}
+      <ChevronUp aria-hidden="true" />{t("Events, details, rules, code and more")}
     </button>
   {/if}
   <div

@@ -110,7 +110,7 @@
 
   /** Escape closes the batch first, and the store only after that. */
   function onkeydown(event: KeyboardEvent): void {
-    if (event.key !== "Escape" || !isBatchOpen) return;
+    if (event.key !== "Escape" || !isBatchOpen || (event.target as Element).closest("dialog, [popover], input")) return;
     event.preventDefault();
     toggleBatch();
   }
@@ -137,16 +137,14 @@
   }
 </script>
 
-<svelte:window bind:innerHeight />
+<svelte:window bind:innerHeight onkeydowncapture={onkeydown} />
 
-<!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
 <section
   class={["inside", { presenting }]}
   aria-label={t("Inside {store}", { store: storeName(storeId) })}
   aria-busy={shown.isBehind}
   data-seq={model?.seq}
   tabindex="-1"
-  {onkeydown}
   {@attach holdFocus}
 >
   {#if !presenting}<header>

@@ -17,14 +17,14 @@
   import { stepping } from "../../session/stepping.svelte";
   import CallTree from "./CallTree.svelte";
   import LineBar from "./LineBar.svelte";
-  import { ShownCode, type Place } from "./shownCode.svelte";
+  import { shownCodeOf, type Place } from "./shownCode.svelte";
   import SourceSearch from "./SourceSearch.svelte";
   import SourceView from "./SourceView.svelte";
   import { CodeSubject } from "./subject.svelte";
 
   const { sources }: { sources: Sources } = $props();
 
-  const shown = new ShownCode(untrack(() => sources));
+  const shown = shownCodeOf(untrack(() => sources));
   const about = new CodeSubject();
   const { reading, place } = $derived(shown);
   const opening = $derived(reading?.opening);
@@ -45,12 +45,8 @@
   /** What has come of the reader's last request. */
   let outcome = $state.raw<Wording | null>(null);
   /** Cancels the search for a line; null if there is none. */
-  let search = $state.raw<AbortController | null>(null);
-
-  $effect(() => () => {
-    search?.abort();
-    shown.end();
-  });
+  let search: AbortController | null = null;
+  let isSearching = $state(false);
 
   $effect(() => {
     const wish = panels.code;
@@ -64,34 +60,38 @@
     });
   });
 
+  // A reader who returns to the tab at the same instant finds it as they have left it.
+  let isReturning = about.where === shown.where && !about.ofLesson;
   $effect(() => {
     void about.key;
-    // At first, a cluster that does not stop is better than an empty tab.
-    if (!about.isWaiting || (!onScreen.isSimulated && untrack(() => !shown.reading))) untrack(follow);
-    else untrack(() => (shown.place ??= sources.lineAt("core/store/store.go")!));
+    if (about.isWaiting) untrack(() => (shown.place ??= shown.leftOver));
+    else if (!isReturning) untrack(follow);
+    isReturning = false;
   });
 
-  // Another future makes a search useless.
+  // A search is for one instant and one store.
   $effect(() => {
-    void [onScreen.branchKey, onScreen.seq];
-    untrack(() => search?.abort());
+    void about.where;
+    return () => search?.abort();
   });
 
   function follow(): void {
     if (!shown.isPinned) outcome = null;
+    shown.where = about.where;
     shown.follow(about.subject, about.instant);
   }
 
   function openAddress(address: string): void {
     const found = sources.lineAt(address);
     shown.isPinned = address !== "";
+    outcome = null;
     if (found) shown.jump(found);
     else if (address) outcome = () => t("The source has no file or function called {name}.", { name: cutText(address, 60) });
   }
 
   function open(chosen: Place): void {
     shown.place = chosen;
-    list = null;
+    list = outcome = null;
   }
 
   const openSpot = (spot: Spot | undefined): void => spot && open(shown.placeOf(spot));
@@ -99,43 +99,64 @@
   /** The list that had the focus is gone afterwards. */
   async function leaveList(go: () => void): Promise<void> {
     go();
-    list = null;
+    list = outcome = null;
     await tick();
     view?.focus();
   }
 
   function goToDefinition(): void {
+    outcome = null;
     if (reference) shown.jump(reference.definition, call && { call, statement: sources.statementAt(line) });
   }
 
+  function moveCaret(number: number, offset: number): void {
+    if (number !== caret.line && !shown.isPinned) outcome = null;
+    caret = { line: number, offset };
+  }
+
+  let isGone = false;
+  $effect(() => () => (isGone = true));
+
   async function runUntil(wanted: Line): Promise<void> {
     if (search) return search.abort();
-    if (!shown.canRun(wanted)) return void (outcome = () => t("Click a line with a statement first."));
+    const probe = sources.probeAt(wanted);
+    if (!probe) return void (outcome = () => t("Click a line with a statement first."));
+    if (about.isWaiting) {
+      await playback.paused();
+      await tick();
+      // The tab has begun to follow the pause.
+      if (isGone) return;
+      shown.jump(wanted);
+    }
     const { storeId } = about;
-    await playback.paused();
     const { signal } = (search = new AbortController());
-    outcome = () => t("Looking ahead for this line…");
-    const result = await shown.runUntil(wanted, storeId, about.instant, signal);
+    isSearching = true;
+    const result = await shown.runUntil(probe, storeId, about.instant, signal);
     search = outcome = null;
+    isSearching = false;
+    if (isGone) return;
     if (result && "micros" in result) {
       const values = { store: storeName(storeId), duration: formatDuration(result.micros) };
       outcome = () =>
         storeId > 0
           ? t("{store} does not run this line in the next {duration}, unless you act.", values)
           : t("No store runs this line in the next {duration}, unless you act.", values);
-    } else if (result && about.instant.step === result.step) about.ask({ kind: "line", line: wanted, storeId, step: result.step });
+    } else if (result && about.instant.step === result.step) about.ask(result);
   }
 
   const note = $derived.by(() => {
+    if (isSearching) return t("Looking ahead for this line…");
     if (outcome) return outcome();
     if (isForeign(onScreen.cluster) || onScreen.isInferred)
       return t("These stores run another program. This is raftplay's own, so no line is marked.");
     if (!onScreen.isSimulated)
-      return t("Lines can be measured only in a simulation. These functions usually handle such an event, and no line is marked.");
+      return reading?.stops.length && !isPlaying
+        ? t("Lines can be measured only in a simulation. These functions usually handle such an event, and no line is marked.")
+        : t("Lines can be measured only in a simulation, so no line is marked.");
     if (opening?.trace.measured.isCut) return t("This step ran too many lines to record them all. The later ones are not marked.");
     return opening && !opening.spot ? t("No line of the store ran for this event.") : "";
   });
-  const isPlaying = $derived(onScreen.isSimulated && onScreen.playing && !stepping.isMoving);
+  const isPlaying = $derived(onScreen.playing && !stepping.isMoving);
 </script>
 
 <svelte:window onpointerdowncapture={() => (shown.isPinned = false)} onkeydowncapture={() => (shown.isPinned = false)} />
@@ -168,10 +189,14 @@
     <button class="quiet" type="button" aria-pressed={list === "search"} onclick={() => (list = list === "search" ? null : "search")}>
       {t("Search files")}
     </button>
+    {#if calls.length > 0 && !isPlaying}
+      <span class="legend muted"><span class="ran">{t("ran here")}</span> <span>{t("in another call")}</span></span>
+    {/if}
     <select
       class="field"
       aria-label={t("Store whose lines are shown")}
-      value={about.storeId}
+      value={about.ofLesson?.storeId ?? about.storeId}
+      disabled={about.ofLesson !== undefined}
       onchange={({ currentTarget: { value } }) =>
         sharedSelection.select(Number(value) > 0 ? { kind: "store", id: Number(value) } : { kind: "none" })}
     >
@@ -225,9 +250,9 @@
         <SourceView
           bind:this={view}
           {sources}
-          place={isPlaying ? { file: place.file, line: place.line } : place}
+          place={isPlaying && place.spot ? shown.leftOver : place}
           calls={isPlaying ? [] : calls}
-          oncaret={(number, offset) => (caret = { line: number, offset })}
+          oncaret={moveCaret}
           ondefinition={goToDefinition}
         />
       </div>
@@ -250,8 +275,8 @@
       {sources}
       {line}
       {reference}
-      canRun={onScreen.isSimulated && stepping.isOffered ? shown.canRun(line) : undefined}
-      isRunning={search !== null}
+      canRun={onScreen.isSimulated && stepping.isOffered ? sources.probeAt(line) !== undefined : undefined}
+      isRunning={isSearching}
       ondefinition={goToDefinition}
       onrun={() => void runUntil(line)}
     />
@@ -275,6 +300,37 @@
 
   .tools [aria-pressed="true"] {
     background: var(--hover);
+  }
+
+  .legend {
+    margin-left: auto;
+    padding-inline: 0.5rem;
+    font-size: 0.85rem;
+    white-space: nowrap;
+  }
+
+  .legend span {
+    margin-right: 0.4rem;
+    padding-left: 0.3rem;
+    border-left: 3px solid var(--edge);
+  }
+
+  .legend .ran {
+    border-color: var(--good);
+  }
+
+  .legend + select {
+    margin-left: 0;
+  }
+
+  @container tab (width < 34rem) {
+    .legend {
+      display: none;
+    }
+
+    .legend + select {
+      margin-left: auto;
+    }
   }
 
   select {

@@ -1,5 +1,6 @@
 <!-- One file of the source, at a place. -->
 <script lang="ts">
+  import { untrack } from "svelte";
   import { catalog } from "../../../i18n";
   import { foldsOf } from "../../../model/code/folds";
   import type { Sources } from "../../../model/code/sources";
@@ -19,7 +20,7 @@
   let viewer = $state.raw<Viewer>();
 
   function attach(host: HTMLElement): () => void {
-    const own = new Viewer(host, { oncaret: (line, offset) => oncaret(line, offset), ondefinition: () => ondefinition() });
+    const own = new Viewer(host, { oncaret: (line, offset) => untrack(() => oncaret(line, offset)), ondefinition: () => ondefinition() });
     viewer = own;
     return () => own.destroy();
   }
@@ -31,6 +32,7 @@
     viewer?.show({
       file: sources.index.files[file],
       line,
+      isOutlined: !place.isLeftOver,
       ran: spot ? linesRun(withLiterals(spot.call, sources), file, sources) : all,
       ranElsewhere: all,
       folds: spot ? foldsOf(spot.call, sources).filter(({ first, last }) => line < first || line > last) : [],

@@ -1,8 +1,17 @@
 /** What the tab Code shows: the lines that were measured for one instant, and the place in the source that the reader is at. */
 import { sayError, noWords, t, type Wording } from "../../../i18n";
 import { keyLinesFor, keyLinesOfRule, type KeyLine } from "../../../model/code/keyLines";
-import { offeredLines, openEvent, openLatest, openLine, preferring, type Opening } from "../../../model/code/opening";
-import type { Line, Sources } from "../../../model/code/sources";
+import {
+  currentTurn,
+  offeredLines,
+  openEvent,
+  openLatest,
+  openLine,
+  preferring,
+  type Instant,
+  type Opening,
+} from "../../../model/code/opening";
+import type { Line, Probe, Sources } from "../../../model/code/sources";
 import { enterWord, lineOf, statementWord, type Spot } from "../../../model/code/trace";
 import type { RuleId } from "../../../model/decisions/ruleId";
 import type { LoggedEvent } from "../../../model/eventLog/loggedEvent";
@@ -12,13 +21,12 @@ import { formatDuration, withFullStop } from "../../../model/words/format";
 import type { Run } from "../../../pb/sessionpb/v1/run_pb";
 import { compileTracer } from "../../../source/code/codeFiles";
 import { MeasuredRuns } from "../../../source/code/measuredRun";
+import { onScreen } from "../../session/onScreen.svelte";
 import { playback } from "../../session/playback";
 
-/** Where the page is. run: null if nothing can be measured. */
-export interface Instant {
+export interface RunInstant extends Instant {
+  /** null: nothing can be measured. */
   readonly run: Run | null;
-  readonly step: number;
-  readonly micros: number;
 }
 
 /** What to show at an instant. storeId 0: on any store. */
@@ -26,12 +34,16 @@ export type Subject =
   | { readonly kind: "event"; readonly event: LoggedEvent; readonly alikeBefore: number; readonly rule?: RuleId }
   | { readonly kind: "functions"; readonly names: readonly string[]; readonly storeId: number; readonly isCallSite?: boolean }
   /** A line that has run in a step. */
-  | { readonly kind: "line"; readonly line: Line; readonly storeId: number; readonly step: number }
+  | { readonly kind: "line"; readonly probe: Probe; readonly storeId: number; readonly step: number; readonly turn: number }
   | { readonly kind: "nothing"; readonly storeId: number };
+
+export type LineSubject = Extract<Subject, { kind: "line" }>;
 
 /** A line, and the call that it is shown in, if any. */
 export interface Place extends Line {
   readonly spot?: Spot;
+  /** It is only still in view, and has nothing to do with the subject. */
+  readonly isLeftOver?: boolean;
 }
 
 export interface Stop {
@@ -49,7 +61,7 @@ export interface Reading {
   readonly first?: Place;
 }
 
-export class ShownCode {
+class ShownCode {
   readonly sources: Sources;
   reading = $state.raw<Reading | null>(null);
   place = $state.raw<Place | null>(null);
@@ -60,9 +72,11 @@ export class ShownCode {
   failure = $state.raw<Wording | null>(null);
   /** The place is that of an address, so it stays while the page is still finding its instant. */
   isPinned = false;
+  /** Names the instant and the store that the tab has followed last. */
+  where = "";
 
   #measured: Promise<MeasuredRuns> | null = null;
-  #wanted: { readonly subject: Subject; readonly instant: Instant } | null = null;
+  #wanted: { readonly subject: Subject; readonly instant: RunInstant } | null = null;
   /** The reader has gone elsewhere while the wanted subject was measured. */
   #hasJumped = false;
   #isEnded = false;
@@ -72,7 +86,7 @@ export class ShownCode {
   }
 
   /** While one subject is measured, only the latest of the others waits. */
-  follow(subject: Subject, instant: Instant): void {
+  follow(subject: Subject, instant: RunInstant): void {
     this.#wanted = { subject, instant };
     this.#hasJumped = false;
     if (!this.isBehind) void this.retry();
@@ -96,6 +110,12 @@ export class ShownCode {
   end(): void {
     this.#isEnded = true;
     this.#stopWorker();
+  }
+
+  /** The place to show while there is no line to point at. */
+  get leftOver(): Place {
+    const { file, line } = this.place ?? this.sources.lineAt("core/store/store.go")!;
+    return { file, line, isLeftOver: true };
   }
 
   placeOf(spot: Spot): Place {
@@ -122,39 +142,34 @@ export class ShownCode {
     this.earlier = this.earlier.slice(0, -1);
   }
 
-  /** Runs until a line runs, and returns its step. If it does not run within the limit, it returns for how long that was tried. */
+  /** Runs until a line runs. If it does not within the limit, the result says for how long that was tried. null: cancelled or failed. */
   async runUntil(
-    line: Line,
+    probe: Probe,
     storeId: number,
-    instant: Instant,
+    instant: RunInstant,
     signal: AbortSignal,
-  ): Promise<{ step: number } | { micros: number } | null> {
+  ): Promise<LineSubject | { micros: number } | null> {
     const { run } = instant;
-    const found = this.#lineAt(line);
-    if (!run || !found) return null;
+    if (!run) return null;
     try {
       const measured = await this.#startWorker();
-      const word = found.statement === undefined ? enterWord(found.goFunction) : statementWord(found.statement);
-      const { isFound, step, reachedMicros } = await measured.findNext(run, word, storeId, instant, signal);
-      if (!isFound) return signal.aborted ? null : { micros: reachedMicros - instant.micros };
-      const { trace, turn } = openLine(await measured.tracesOf(run).of(step), found.goFunction, found.statement, storeId)!;
+      const traces = measured.tracesOf(run);
+      const present = await traces.of(instant.step);
+      let opening = openLine(present, probe, storeId, currentTurn(present, instant) + 1);
+      if (!opening) {
+        const word = probe.statement === undefined ? enterWord(probe.goFunction) : statementWord(probe.statement);
+        const { isFound, step, reachedMicros } = await measured.findNext(run, word, storeId, instant, signal);
+        if (!isFound) return signal.aborted ? null : { micros: reachedMicros - instant.micros };
+        opening = openLine(await traces.of(step), probe, storeId, 0)!;
+      }
       if (signal.aborted) return null;
-      await playback.runToStep(step, trace.measured.turns[turn].micros);
-      return { step };
+      const { trace, turn } = opening;
+      await playback.runToStep(trace.step, trace.measured.turns[turn].micros);
+      return { kind: "line", probe, storeId, step: trace.step, turn };
     } catch (error) {
       this.#fail(error);
       return null;
     }
-  }
-
-  canRun(line: Line): boolean {
-    return this.#lineAt(line) !== undefined;
-  }
-
-  #lineAt(line: Line): { goFunction: number; statement?: number } | undefined {
-    const statement = this.sources.statementAt(line);
-    const goFunction = statement === undefined ? this.sources.functionAt(line) : this.sources.index.statements[statement][0];
-    return goFunction === undefined ? undefined : { goFunction, statement };
   }
 
   #present(reading: Reading): void {
@@ -162,11 +177,11 @@ export class ShownCode {
     const staysPut = this.isPinned || this.#hasJumped;
     const withoutCall = ({ file, line }: Place): Place => ({ file, line });
     this.earlier = staysPut ? this.earlier.map(withoutCall) : [];
-    if (this.place && (staysPut || !reading.first)) this.place = withoutCall(this.place);
-    else this.place = reading.first ?? this.sources.lineAt("core/store/store.go")!;
+    if (this.place && staysPut) this.place = withoutCall(this.place);
+    else this.place = reading.first ?? this.leftOver;
   }
 
-  async #read(subject: Subject, instant: Instant): Promise<Reading> {
+  async #read(subject: Subject, instant: RunInstant): Promise<Reading> {
     if (!instant.run || subject.kind === "nothing") return this.#readUnmeasured(subject);
     const traces = (await this.#startWorker()).tracesOf(instant.run);
     if (subject.kind === "event") {
@@ -177,10 +192,9 @@ export class ShownCode {
     }
     let opening: Opening | null;
     if (subject.kind === "line") {
-      const { goFunction, statement } = this.#lineAt(subject.line)!;
-      opening = openLine(await traces.of(subject.step), goFunction, statement, subject.storeId);
+      opening = openLine(await traces.of(subject.step), subject.probe, subject.storeId, subject.turn);
     } else {
-      opening = await openLatest(keysOf(subject), { ...instant, storeId: subject.storeId }, traces, this.sources);
+      opening = await openLatest(keysOf(subject), subject.storeId, instant, traces, this.sources);
     }
     if (!opening?.spot) {
       const unmeasured = this.#readUnmeasured(subject);
@@ -199,10 +213,10 @@ export class ShownCode {
 
   /** The functions that usually have to do with a subject. */
   #readUnmeasured(subject: Subject): Reading {
-    const stops = keysOf(subject).flatMap((key, at): Stop[] => {
+    const stops = keysOf(subject).flatMap((key): Stop[] => {
       const name = key.in ?? key.calls!;
       const place = this.sources.lineAt(name);
-      return place && (key.label ?? at === 0) ? [{ label: key.label ?? (() => name), place }] : [];
+      return place ? [{ label: key.label ?? (() => name), place }] : [];
     });
     if (subject.kind === "functions" && stops.length === 0) {
       return { sentence: () => t("The source has no function called {name}.", { name: subject.names[0] }), opening: null, stops };
@@ -225,9 +239,23 @@ export class ShownCode {
   }
 }
 
+const ofActivities = new WeakMap<AbortSignal, ShownCode>();
+
+/** It outlasts the tab, so that the reader finds their place again, and a long run need not be repeated. */
+export function shownCodeOf(sources: Sources): ShownCode {
+  const { signal } = onScreen;
+  let shown = ofActivities.get(signal);
+  if (!shown) {
+    ofActivities.set(signal, (shown = new ShownCode(sources)));
+    signal.addEventListener("abort", () => ofActivities.get(signal)?.end());
+  }
+  return shown;
+}
+
 function keysOf(subject: Subject): readonly KeyLine[] {
   if (subject.kind === "functions") return subject.names.map((name) => (subject.isCallSite ? { calls: name } : { in: name, at: "start" }));
   if (subject.kind !== "event") return [];
+  if (subject.event.kind === "messageSent" && keyLinesFor(subject.event).length === 0) return [{ in: "peer.queueMessages" }];
   const ofRule = subject.rule ? keyLinesOfRule(subject.rule) : [];
   // A changed rule is the exception, so it is shown only if it was seen to run.
   return (ofRule.length > 0 ? ofRule : keyLinesFor(subject.event)).filter((key) => !key.in?.startsWith("ChangedRules."));

@@ -21,6 +21,7 @@ import type { SourceFile } from "../../../model/code/sources";
 export interface Shown {
   readonly file: SourceFile;
   readonly line: number;
+  readonly isOutlined: boolean;
   /** The lines that ran in the call that is shown, and in other calls of the same turn. */
   readonly ran: ReadonlySet<number>;
   readonly ranElsewhere: ReadonlySet<number>;
@@ -121,7 +122,7 @@ export class Viewer {
     this.#view = new EditorView({ parent: root, root });
   }
 
-  show({ file, line, ran, ranElsewhere, folds }: Shown): void {
+  show({ file, line, isOutlined, ran, ranElsewhere, folds }: Shown): void {
     const view = this.#view;
     if (file !== this.#file) {
       if (this.#file) this.#states.set(this.#file, view.state);
@@ -134,6 +135,7 @@ export class Viewer {
     const marks = [...new Set([...ran, ...ranElsewhere])].map((each) => (ran.has(each) ? ranHere : ranThere).range(doc.line(each).from));
     const attributes = { "aria-label": t("Source of {file}", { file: file.name }), inputmode: "none", tabindex: "0" };
     const { from, text } = doc.line(line);
+    if (isOutlined) marks.push(Decoration.line({ class: "current" }).range(from));
     const anchor = from + text.length - text.trimStart().length;
     // What there is to read of a function is below its first line.
     this.#heightAbove = text.startsWith("func ") ? 0.2 : 0.4;
@@ -141,10 +143,7 @@ export class Viewer {
     view.dispatch({
       selection: { anchor },
       effects: [
-        this.#marks.reconfigure([
-          EditorView.decorations.of(Decoration.set([...marks, Decoration.line({ class: "current" }).range(from)], true)),
-          EditorView.contentAttributes.of(attributes),
-        ]),
+        this.#marks.reconfigure([EditorView.decorations.of(Decoration.set(marks, true)), EditorView.contentAttributes.of(attributes)]),
         ...folds.map(({ first, last }) => foldEffect.of({ from: doc.line(first).from, to: doc.line(last).to })),
         EditorView.scrollIntoView(anchor, { y: "start" }),
       ],

@@ -9,10 +9,11 @@
   interface Props {
     seq: number;
     rule?: RuleId;
+    isMoment?: boolean;
     class?: string;
   }
 
-  const { seq, rule, class: look = "quiet" }: Props = $props();
+  const { seq, rule, isMoment, class: look = "quiet" }: Props = $props();
 </script>
 
 {#if panels.tabs.includes("code")}
@@ -20,7 +21,7 @@
     class={look}
     type="button"
     title={t("Show the lines behind event {number}", { number: formatCount(seq) })}
-    onclick={() => void playback.showCode({ kind: "event", seq, rule })}
+    onclick={() => void playback.showCode({ kind: "event", seq, rule, isMoment })}
   >
     {tc("source code", "Code")}
   </button>

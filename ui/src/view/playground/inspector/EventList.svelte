@@ -17,6 +17,7 @@
   import { isBadEvent } from "../timeline/messages/eventMarks";
   import Rich from "../../widgets/Rich.svelte";
   import { listRows, rowSays, wordRow } from "./listedRows";
+  import CodeLink from "./CodeLink.svelte";
   import WhyLink from "./WhyLink.svelte";
 
   /** At most this many events are in the page; the others are only counted. */
@@ -152,6 +153,7 @@
       <p class="button-row again" {@attach (links) => links.scrollIntoView({ block: "nearest" })}>
         {#if !onScreen.isInferred}<WhyLink about={sharedSelection.selected} />{/if}
         <button class="as-link" type="button" onclick={() => panels.inspect(sharedSelection.selected)}>{t("Show details")}</button>
+        <CodeLink seq={event.seq} isMoment={moment !== undefined} class="as-link" />
         {#if onScreen.can(Capability.GO_BACK)}
           <button class="as-link" type="button" onclick={() => void playback.seek(endSeq)}>{t("Go to event")}</button>
         {/if}

@@ -128,6 +128,7 @@
     <PropertyList title={messageTitle(message)} rows={messageRows(message)}>
       {#snippet more()}
         {@render why()}
+        {#if flight}<CodeLink seq={flight.outcome === "delivered" && flight.endSeq <= onScreen.seq ? flight.endSeq : flight.sentSeq} class="as-link" />{/if}
         {const items = $derived(messageInFlight ? messageActions(messageInFlight, onScreen.can, onScreen.nowMicros) : [])}
         {#if items.length > 0}<MenuButton label={t("More actions")} items={() => items} {onchoose} />{/if}
       {/snippet}
