@@ -41,6 +41,8 @@ export async function measureCode(browser, url, rounds) {
     await page.getByRole("listitem", { name: /^S\d, leader/ }).waitFor();
     await button(page, "Pause").click();
     await page.getByRole("button", { name: "Tick" }).click();
+    // The page loads its other parts and compiles its simulation in the first seconds.
+    await page.waitForTimeout(5_000);
     const first = await openTab(page);
     await page.context().close();
     return { first };

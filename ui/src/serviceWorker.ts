@@ -35,7 +35,7 @@ const opened = () => caches.open(`raftplay ${home}`);
 const neverChanges = (url: string) => url.startsWith(`${home}assets/`);
 
 /** The files of the tab Code are stored only for those who have opened it, in this version or an earlier one. */
-const isOfCode = (url: string): boolean => /\/assets\/(code|sources|CodeTab|tracerWorker)-[^/]*$/.test(url);
+const isOfCode = (url: string): boolean => /\/assets\/(code|sources|CodeReader|tracerWorker)-[^/]*$/.test(url);
 
 async function store(hasOpenedCode: boolean): Promise<void> {
   const { connection } = navigator as { connection?: { readonly saveData: boolean } };

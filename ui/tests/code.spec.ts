@@ -27,7 +27,7 @@ async function search(playground: Playground, text: string): Promise<void> {
 
 test("it loads nothing until it is opened, and then follows Step and Back through a put", async ({ page, playground }) => {
   const loaded: string[] = [];
-  page.on("request", (request) => /\/(code|sources|CodeTab|tracerWorker)-/.test(request.url()) && loaded.push(request.url()));
+  page.on("request", (request) => /\/(code|sources|CodeTab|CodeReader|tracerWorker)-/.test(request.url()) && loaded.push(request.url()));
   await playground.open();
   await playground.elect();
   await playground.until("0.3 s pass");
@@ -123,9 +123,11 @@ test("it shows the event that was asked for, also among several at one instant",
 });
 
 test("while the run plays, Run until this line keeps the line, and its answer goes with it", async ({ page, playground }) => {
-  await playground.page.goto("./#code/raft.becomeLeader");
+  await openCode(playground);
+  await search(playground, "raft.becomeLeader");
   const { tab, current } = partsOf(page);
-  await expect(playground.leader()).toHaveCount(1);
+  await playground.button("Play").click();
+  await expect(tab).toContainText("Pause, or press Step");
   await playground.button("Run until this line").click();
   await expect(tab).toContainText("No store runs this line");
   await expect(current).toContainText("func (r *raft) becomeLeader()");
@@ -153,6 +155,7 @@ test("Rules, Why?, an event's details and Inside lead to their lines", async ({ 
 
   await playground.tab("Events");
   await playground.events
+    .getByRole("listitem")
     .filter({ hasText: /vote for/ })
     .first()
     .click();

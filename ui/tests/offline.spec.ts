@@ -67,12 +67,12 @@ test("the files of Code are stored only once it has been opened, and then it wor
   const storedFiles = () =>
     page.evaluate(async () => {
       const requests = await (await caches.open((await caches.keys())[0])).keys();
-      return requests.flatMap(({ url }) => /\/(code|sources|CodeTab|tracerWorker)-.*\.(wasm|json|js|css)$/.exec(url)?.slice(1).join(".") ?? []).sort();
+      return requests.flatMap(({ url }) => /\/(code|sources|CodeReader|tracerWorker)-.*\.(wasm|json|js|css)$/.exec(url)?.slice(1).join(".") ?? []).sort();
     });
   await visit(playground);
   expect(await storedFiles()).toEqual([]);
   await playground.tab("Code");
-  await expect.poll(storedFiles).toEqual(["CodeTab.css", "CodeTab.js", "code.wasm", "sources.json", "tracerWorker.js"]);
+  await expect.poll(storedFiles).toEqual(["CodeReader.css", "CodeReader.js", "code.wasm", "sources.json", "tracerWorker.js"]);
   await stopServer();
   await page.reload();
   await playground.store(/^S5, down/).waitFor();

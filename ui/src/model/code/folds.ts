@@ -21,7 +21,10 @@ export function foldsOf(call: Call, sources: Sources): Fold[] {
   const { file, line: start, lastLine: end } = functions[call.goFunction];
   const text = ["", ...files[file].text.split("\n")];
   const ran = linesRun(withLiterals(call, sources), file, sources);
-  const starts = statements.flatMap(([owner, line]) => (functions[owner].file === file ? [line] : [])).sort((a, b) => a - b);
+  const starts = statements
+    .filter(([owner]) => functions[owner].file === file)
+    .map(([, line]) => line)
+    .sort((a, b) => a - b);
   const shown = [...ran, end].filter((line) => line >= start && line <= end).sort((a, b) => a - b);
   const folds = shown.slice(1).flatMap((before, at): Fold[] => {
     // The comment just above a line that ran belongs to that line.

@@ -87,8 +87,9 @@ export class Sources {
   /** The innermost statement that has a line. Of several that begin there, it is the first. */
   statementAt({ file, line }: Line): number | undefined {
     const { statements, functions } = this.index;
-    const numbers = statements.flatMap(([owner, first, last], number) => {
-      return functions[owner].file === file && first <= line && line <= last ? [number] : [];
+    const numbers = [...statements.keys()].filter((number) => {
+      const [owner, first, last] = statements[number];
+      return first <= line && line <= last && functions[owner].file === file;
     });
     return numbers.toSorted((a, b) => statements[b][1] - statements[a][1] || statements[a][3] - statements[b][3]).at(0);
   }

@@ -35,7 +35,7 @@ type Program = Instance & Functions;
 const scope = globalThis as unknown as { raftplayTracer: Functions };
 
 /** To go back by one step, at most this many are repeated, except when a snapshot has to be made first. */
-const stepsBetweenSnapshots = 500;
+const stepsBetweenSnapshots = 200;
 const snapshotBytesMax = 100_000_000;
 
 export class Tracer {

@@ -25,6 +25,8 @@
   const { sources }: { sources: Sources } = $props();
 
   const shown = shownCodeOf(untrack(() => sources));
+  // The viewer starts while the first lines are measured.
+  untrack(() => (shown.place ??= shown.leftOver));
   const about = new CodeSubject();
   const { reading, place } = $derived(shown);
   const opening = $derived(reading?.opening);
@@ -64,8 +66,7 @@
   let isReturning = about.where === shown.where && !about.ofLesson;
   $effect(() => {
     void about.key;
-    if (about.isWaiting) untrack(() => (shown.place ??= shown.leftOver));
-    else if (!isReturning) untrack(follow);
+    if (!about.isWaiting && !isReturning) untrack(follow);
     isReturning = false;
   });
 
