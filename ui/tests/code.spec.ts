@@ -62,11 +62,17 @@ test("it loads nothing until it is opened, and then follows Step and Back throug
 });
 
 test("a search leads to a function, a name to its definition, and a line has an address", async ({ page, playground }) => {
+  let release = (): void => {};
+  const released = new Promise<void>((resolve) => (release = resolve));
+  await page.route("**/code-*.wasm", (route) => released.then(() => route.continue()));
   await openCode(playground);
-  const { current } = partsOf(page);
+  const { tab, current } = partsOf(page);
   await search(playground, "!l.matchTerm(a.prev)");
   // The keyboard is in the source now.
   for (let at = 0; at < "if !l.m".length; at++) await page.keyboard.press("ArrowRight");
+  // Marks that arrive late move neither the source nor the caret.
+  release();
+  await expect(tab).toHaveAttribute("aria-busy", "false");
   await page.keyboard.press("Enter");
   await expect(current).toContainText("func (l *raftLog) matchTerm(");
   await page.getByRole("button", { name: /Where you were/ }).click();

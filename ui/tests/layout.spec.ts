@@ -152,7 +152,7 @@ test.describe("on a phone", () => {
     await playground.button("Events").waitFor();
     expect(await smallTargets(page)).toEqual([]);
     await playground.button("Events").tap();
-    await expect(page.getByRole("tab")).toHaveCount(7);
+    await expect(page.getByRole("tab")).toHaveCount(8);
     for (const tab of await page.getByRole("tab").all()) {
       await expectInView(tab);
       await tab.tap();

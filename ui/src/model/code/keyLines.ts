@@ -82,7 +82,7 @@ export const keyLines = {
   ...offered,
   callback: { in: "Store.runCallbacks", label: () => t("Calls the callback") },
   tick: { in: "Store.Tick", label: () => t("Ticks the peers") },
-  hup: { in: "raft.hup", label: () => t("Starts an election") },
+  hup: { in: "raft.hup", label: () => t("Tries to start an election") },
   raftStep: { in: "raft.Step", label: () => t("Raft takes the message") },
   followerStep: { in: "stepFollower", label: () => t("Raft takes the message") },
   leaderStep: { in: "stepLeader", label: () => t("Raft takes the message") },

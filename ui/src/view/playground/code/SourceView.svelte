@@ -32,6 +32,7 @@
     viewer?.show({
       file: sources.index.files[file],
       line,
+      isKept: place.isKept === true,
       isOutlined: !place.isLeftOver,
       ran: spot ? linesRun(withLiterals(spot.call, sources), file, sources) : all,
       ranElsewhere: all,

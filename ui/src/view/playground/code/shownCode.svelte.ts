@@ -42,6 +42,8 @@ export type LineSubject = Extract<Subject, { kind: "line" }>;
 /** A line, and the call that it is shown in, if any. */
 export interface Place extends Line {
   readonly spot?: Spot;
+  /** The reader was here before the marks changed, so the caret and the scroll position stay. */
+  readonly isKept?: boolean;
   /** It is only still in view, and has nothing to do with the subject. */
   readonly isLeftOver?: boolean;
 }
@@ -115,7 +117,7 @@ class ShownCode {
   /** The place to show while there is no line to point at. */
   get leftOver(): Place {
     const { file, line } = this.place ?? this.sources.lineAt("core/store/store.go")!;
-    return { file, line, isLeftOver: true };
+    return { file, line, isKept: true, isLeftOver: true };
   }
 
   placeOf(spot: Spot): Place {
@@ -177,7 +179,7 @@ class ShownCode {
     const staysPut = this.isPinned || this.#hasJumped;
     const withoutCall = ({ file, line }: Place): Place => ({ file, line });
     this.earlier = staysPut ? this.earlier.map(withoutCall) : [];
-    if (this.place && staysPut) this.place = withoutCall(this.place);
+    if (this.place && staysPut) this.place = { ...withoutCall(this.place), isKept: true };
     else this.place = reading.first ?? this.leftOver;
   }
 

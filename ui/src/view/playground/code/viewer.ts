@@ -22,6 +22,8 @@ export interface Shown {
   readonly file: SourceFile;
   readonly line: number;
   readonly isOutlined: boolean;
+  /** If it is the line that was shown last, the caret and the scroll position stay. */
+  readonly isKept: boolean;
   /** The lines that ran in the call that is shown, and in other calls of the same turn. */
   readonly ran: ReadonlySet<number>;
   readonly ranElsewhere: ReadonlySet<number>;
@@ -88,6 +90,7 @@ export class Viewer {
   /** A file that is shown again need not be parsed again. */
   readonly #states = new Map<SourceFile, EditorState>();
   #file: SourceFile | null = null;
+  #line = 0;
   /** How much of the view is above the line that it opens at. */
   #heightAbove = 0;
 
@@ -122,8 +125,10 @@ export class Viewer {
     this.#view = new EditorView({ parent: root, root });
   }
 
-  show({ file, line, isOutlined, ran, ranElsewhere, folds }: Shown): void {
+  show({ file, line, isOutlined, isKept, ran, ranElsewhere, folds }: Shown): void {
     const view = this.#view;
+    const stays = isKept && file === this.#file && line === this.#line;
+    this.#line = line;
     if (file !== this.#file) {
       if (this.#file) this.#states.set(this.#file, view.state);
       view.setState(this.#states.get(file) ?? EditorState.create({ doc: file.text, extensions: this.#extensions }));
@@ -141,11 +146,11 @@ export class Viewer {
     this.#heightAbove = text.startsWith("func ") ? 0.2 : 0.4;
     view.dispatch({ effects: this.#unfold(0, doc.length) });
     view.dispatch({
-      selection: { anchor },
+      selection: stays ? undefined : { anchor },
       effects: [
         this.#marks.reconfigure([EditorView.decorations.of(Decoration.set(marks, true)), EditorView.contentAttributes.of(attributes)]),
         ...folds.map(({ first, last }) => foldEffect.of({ from: doc.line(first).from, to: doc.line(last).to })),
-        EditorView.scrollIntoView(anchor, { y: "start" }),
+        ...(stays ? [] : [EditorView.scrollIntoView(anchor, { y: "start" })]),
       ],
     });
     // Otherwise, the colours of a long file would come only when the browser is idle.
