@@ -66,7 +66,7 @@ test("runs after at most 4 MB, offers nothing that needs a server, and plays les
   // With `raftplay serve --lessons`, the page would now ask whether the file has changed.
   await page.clock.fastForward(2000);
   await page.goto(`${host.url}#learn/12-figure-8`);
-  await expect(lesson).toContainText("Lesson 12 of 42");
+  await expect(lesson).toContainText("Lesson 12 of 46");
   expect(host.requests.filter(({ method }) => method !== "GET")).toEqual([]);
 });
 

@@ -10,7 +10,7 @@ test("the answer to Why? names the events that led there, and goes to each of th
   await page.getByRole("region", { name: /, leader|— leader/ }).getByRole("button", { name: "Why?" }).press("Enter");
   const answer = page.getByRole("region", { name: `Why did ${leader} become leader?` });
   await expect(answer.getByRole("heading")).toBeFocused();
-  const steps = answer.getByRole("list", { name: "What led to it" }).getByRole("button");
+  const steps = answer.getByRole("list", { name: "What led to it" }).getByTitle(/^Go to event/);
   await expect(steps.first()).toContainText(`${before}, the leader of term 1, crashes.`);
   await expect(steps.last()).toContainText(`becomes leader of term`);
   expect(await violations(page, { part: "aside" })).toEqual([]);
@@ -29,7 +29,7 @@ test("a click on a command shows its path, and the quorum view what a loss would
   await playground.run("put city Kyoto", "ok");
   await playground.client("You, put city Kyoto").click();
   await playground.button("Follow your last command").click();
-  const path = page.getByRole("region", { name: /^Why did this take \d+ ms\?$/ }).getByRole("list").getByRole("button");
+  const path = page.getByRole("region", { name: /^Why did this take \d+ ms\?$/ }).getByRole("list").getByTitle(/^Go to event/);
   await expect(path.first()).toContainText(`Client sends ${leader}: put city Kyoto.`);
   await expect(path.filter({ hasText: "is committed" })).toHaveCount(1);
   await path.nth(1).click();
